@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.spi.ToolProvider;
@@ -15,12 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class ContainerIT {
 
-    /** The others are meant for another user of JGroups in the same JVM. */
-    private static final List<String> OPTIONS = List.of(
-            "-XX:MaxDirectMemorySize=10m",
-            "-Djgroups.bind_addr=192.0.2.1",
-            "-Djgroups.external_addr=192.0.2.2",
-            "-Djgroups.external_port=9");
+    /** Of the loopback interface as well, so that whoever follows the foreign properties stays on this machine. */
+    private static final String FOREIGN_HOST = "127.0.0.9";
 
     private static final int LARGE_BYTES = 6_000_000;
 
@@ -33,8 +31,15 @@ class ContainerIT {
         int redis = FreePorts.row(3);
         String large = "x".repeat(LARGE_BYTES);
 
-        try (JarProcess demo = JarProcess.demoOn(
-                runtimeWithoutCompiler(), OPTIONS, directory, "--port", "" + port, "--redis-port", "" + redis)) {
+        try (ServerSocket foreign = new ServerSocket(0, 1, InetAddress.getByName(FOREIGN_HOST));
+                JarProcess demo = JarProcess.demoOn(
+                        runtimeWithoutCompiler(),
+                        options(foreign.getLocalPort()),
+                        directory,
+                        "--port",
+                        "" + port,
+                        "--redis-port",
+                        "" + redis)) {
             demo.awaitReady();
 
             for (int i = 0; i < 3; i++) {
@@ -48,6 +53,15 @@ class ContainerIT {
             }
             assertThat(demo.err()).doesNotContain("OutOfMemoryError");
         }
+    }
+
+    /** The properties are meant for another user of JGroups in the same JVM, at whose port no node answers. */
+    private static List<String> options(int foreignPort) {
+        return List.of(
+                "-XX:MaxDirectMemorySize=10m",
+                "-Djgroups.bind_addr=" + FOREIGN_HOST,
+                "-Djgroups.external_addr=" + FOREIGN_HOST,
+                "-Djgroups.external_port=" + foreignPort);
     }
 
     private Path runtimeWithoutCompiler() {
