@@ -2,6 +2,8 @@ package io.elastickv.embedded.internal.raft.core;
 
 import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.MemoryLost;
+import io.elastickv.embedded.internal.raft.core.RaftMessage.ReadIndexRequest;
+import io.elastickv.embedded.internal.raft.core.RaftMessage.ReadIndexResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.RecoverUpTo;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.TimeoutNow;
 import java.util.List;
@@ -226,6 +228,17 @@ final class Leader {
     }
 
     // ------------------------------------------------------------------------------------------------ reads
+
+    void onReadIndexRequest(String from, ReadIndexRequest m) {
+        boolean bothVote = s.members.selfVotes() && s.members.isVoter(from);
+        if (s.rules.confirmsItsOwnReads(bothVote, s.members.quorum())
+                && s.rules.servesReads(s.commitIndex, termStartIndex)) {
+            s.out.send(from, new ReadIndexResponse(s.election.term(), m.context(), s.commitIndex, s.wallMillis, true));
+        } else {
+            s.reads.addOnLeader(from, m.context(), s.nowNanos);
+            s.workPending = true;
+        }
+    }
 
     private void confirmRound() {
         if (s.reads.roundUnderWay()

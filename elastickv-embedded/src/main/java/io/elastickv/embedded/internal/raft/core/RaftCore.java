@@ -292,8 +292,7 @@ public final class RaftCore {
             s.out.send(from, new ReadIndexResponse(s.election.term(), m.context(), 0, s.wallMillis, false));
             return;
         }
-        s.reads.addOnLeader(from, m.context(), s.nowNanos);
-        s.workPending = true;
+        leader.onReadIndexRequest(from, m);
     }
 
     /**

@@ -30,6 +30,15 @@ class Rules {
         return quorum;
     }
 
+    /**
+     * Whether a follower's request for a read point is all the confirmation that its reads need. The follower was in
+     * the leader's term when it asked, and the leader is when it answers, both after the reads began: if the two are a
+     * majority, that is what a round would show.
+     */
+    boolean confirmsItsOwnReads(boolean bothVote, int quorum) {
+        return bothVote && quorum <= 2;
+    }
+
     /** The read round that an answer confirms. */
     long answeredRound(long roundInAnswer, long currentRound) {
         return roundInAnswer;

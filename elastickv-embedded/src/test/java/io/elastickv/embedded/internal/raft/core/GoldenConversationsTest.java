@@ -199,21 +199,23 @@ class GoldenConversationsTest {
         cluster.core("n2").read(22);
         cluster.drain("n2");
         cluster.deliver("n2", "n1");
-        cluster.read("n1", 11); // its round is under way: waits for the next
+        cluster.read("n1", 11);
+        cluster.read("n1", 12); // a round is under way: waits for the next
         cluster.settle();
         assertThat(cluster.transcript()).isEqualTo("""
                 n2->n1 Read?(1)
-                n1->n2 Append(1) after 1:1 commit 1 round 1
-                n1->n3 Append(1) after 1:1 commit 1 round 1
-                n2->n1 Ack(1) 1 of 1 round 1
-                n3->n1 Ack(1) 1 of 1 round 1
                 n1->n2 Read(1) at 1
                 n2 may serve read 21 at 1
                 n2 may serve read 22 at 1
+                n1->n2 Append(1) after 1:1 commit 1 round 1
+                n1->n3 Append(1) after 1:1 commit 1 round 1
+                n2->n1 Ack(1) 1 of 1 round 1
+                n1 may serve read 11 at 1
+                n3->n1 Ack(1) 1 of 1 round 1
                 n1->n2 Append(1) after 1:1 commit 1 round 2
                 n1->n3 Append(1) after 1:1 commit 1 round 2
                 n2->n1 Ack(1) 1 of 1 round 2
-                n1 may serve read 11 at 1
+                n1 may serve read 12 at 1
                 n3->n1 Ack(1) 1 of 1 round 2
                 """);
     }

@@ -40,6 +40,13 @@ class SimulatorTeethTest {
                 return 1;
             }
         })),
+        /** A follower's request is taken for a round although it and the leader are no majority. */
+        FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY(new SimMutation(SimCluster.Profile.MEMBERSHIP, new Rules() {
+            @Override
+            boolean confirmsItsOwnReads(boolean bothVote, int quorum) {
+                return true;
+            }
+        })),
         /** Row B2. */
         ROUNDS_CONFIRMED_BY_EARLIER_ACKS(new SimMutation(SimCluster.Profile.ECHOES, new Rules() {
             @Override

@@ -1,0 +1,50 @@
+package io.elastickv.embedded.internal.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** When a follower's request for a read point takes the place of a round. */
+class FollowerReadTest {
+
+    private static ScriptedCluster ledByN1(int voters) {
+        ScriptedCluster cluster = new ScriptedCluster(voters);
+        cluster.elect("n1");
+        cluster.propose("n1", "a");
+        cluster.settle();
+        return cluster;
+    }
+
+    private static void roundTrip(ScriptedCluster cluster, String reader) {
+        cluster.read(reader, 1);
+        cluster.deliver(reader, "n1");
+        cluster.deliver("n1", reader);
+    }
+
+    @Test
+    void oneOfThreeVotersNeedsOneRoundTripAndNobodyElse() {
+        ScriptedCluster cluster = ledByN1(3);
+        roundTrip(cluster, "n2");
+        assertThat(cluster.readsReady).extracting(Effects.ReadReady::index).containsExactly(2L);
+        assertThat(cluster.mail).isEmpty();
+    }
+
+    @Test
+    void oneOfFourVotersWaitsForARound() {
+        ScriptedCluster cluster = ledByN1(4);
+        roundTrip(cluster, "n2");
+        assertThat(cluster.readsReady).isEmpty();
+        cluster.settle();
+        assertThat(cluster.readsReady).hasSize(1);
+    }
+
+    @Test
+    void aLearnerWaitsForARound() {
+        ScriptedCluster cluster = ledByN1(3);
+        cluster.addLearner("n1", "n4");
+        roundTrip(cluster, "n4");
+        assertThat(cluster.readsReady).isEmpty();
+        cluster.settle();
+        assertThat(cluster.readsReady).hasSize(1);
+    }
+}
