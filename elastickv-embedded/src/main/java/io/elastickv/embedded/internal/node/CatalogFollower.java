@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.placement.Catalog;
 import io.elastickv.embedded.internal.placement.CatalogNode;
 import io.elastickv.embedded.internal.placement.CatalogShard;
@@ -154,7 +155,7 @@ final class CatalogFollower implements CatalogMirror.Listener {
         }
     }
 
-    /** Tells a replica here who shall lead it and which of its keys are relieved, unless it has been told. */
+    /** Tells a replica here what the catalog wants of it, unless it has been told. */
     void applyTo(ShardHost host, CatalogState state) {
         if (!host.follows(state.revision())) {
             return;
@@ -164,6 +165,9 @@ final class CatalogFollower implements CatalogMirror.Listener {
             return;
         }
         host.prefer(shard.preferredLeader());
+        if (state.settings().version() >= ClusterVersion.SECOND) {
+            host.loop().executeUnlessEnded(host.group()::allowQuiescence);
+        }
         List<Bytes> relieved = shard.relieved().stream().map(RelievedKey::key).toList();
         host.loop().executeUnlessEnded(() -> host.endpoint().relieve(relieved));
     }

@@ -291,9 +291,9 @@ final class ControlProtocol {
             responder.reply(NO);
             return;
         }
-        shard.loop()
-                .execute(() ->
-                        responder.reply(progress(shard.group(), shard.loop().nowNanos())));
+        Runnable answer =
+                () -> responder.reply(progress(shard.group(), shard.loop().nowNanos()));
+        shard.loop().execute(() -> shard.group().whenProgressIsCurrent(answer));
     }
 
     private byte[] progress(ReplicaGroup group, long nowNanos) {

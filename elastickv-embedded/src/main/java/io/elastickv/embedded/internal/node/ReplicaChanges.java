@@ -98,7 +98,10 @@ final class ReplicaChanges {
                     }
                 });
             }
-            if (round % UNMADE_ROUNDS == 0 && host.birth().isSplitOff() && status.role() == Role.LEADER) {
+            if (round % UNMADE_ROUNDS == 0
+                    && host.birth().isSplitOff()
+                    && status.role() == Role.LEADER
+                    && !host.group().isQuiescent()) {
                 onLoop(host, () -> makeMissing(host, round / UNMADE_ROUNDS));
             }
         }
@@ -320,7 +323,7 @@ final class ReplicaChanges {
 
     private static boolean onLoop(ShardHost host, Runnable task) {
         try {
-            host.loop().execute(task);
+            host.loop().execute(() -> host.group().whenProgressIsCurrent(task));
             return true;
         } catch (RejectedExecutionException e) {
             LOG.debug("a loop has ended already", e);

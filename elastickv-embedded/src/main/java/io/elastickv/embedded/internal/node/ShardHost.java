@@ -42,6 +42,11 @@ final class ShardHost implements ShardPort {
     /** Takes less than a millisecond. */
     private static final int TIDY_ENTRIES = 100;
 
+    private static final long TIDY_PAUSE_NANOS = 20_000_000L;
+
+    /** How seldom it is looked whether there is something to clear up. */
+    private static final long TIDY_LOOK_NANOS = 1_000_000_000L;
+
     private final ShardBirth birth;
     private final String member;
     private final GroupFrames frames;
@@ -49,10 +54,10 @@ final class ShardHost implements ShardPort {
     private final ShardStateMachine stateMachine;
     private final ShardCheckpoints checkpoints;
     private final ShardEndpoint endpoint;
-    private final EventLoop.Ticker tidier = this::tidyUp;
+
     // On the loop:
     private long appliedAtLastTick;
-    private boolean untidy;
+    private boolean tidying;
 
     private volatile @Nullable String preferredLeader;
     private long followedRevision;
@@ -188,25 +193,27 @@ final class ShardHost implements ShardPort {
 
     /** Begins to clear up after splits whenever the replica has nothing to apply; on the loop. */
     void startTidying() {
-        loop().addTicker(tidier);
+        tidying = true;
+        loop().tickAt(this::tidyUp, loop().nowNanos() + TIDY_PAUSE_NANOS);
     }
 
     /** Before the replica is closed; on the loop. */
     void stopTidying() {
-        loop().removeTicker(tidier);
+        tidying = false;
     }
 
     /** What splits leave to be done is done by commands as they come; here only while there are none. */
     private void tidyUp(long nowNanos) {
+        if (!tidying || group.status().failed()) {
+            return;
+        }
         long applied = stateMachine.appliedIndex();
         boolean idle = applied == appliedAtLastTick;
         appliedAtLastTick = applied;
-        if (!idle || untidy || group.status().failed()) {
-            return;
-        }
-        untidy = true; // should it fail: the next command fails too, and the replica with it
-        stateMachine.tidyUp(TIDY_ENTRIES);
-        untidy = false;
+        // Should it fail, it is not tried again: the next command fails too, and the replica with it.
+        boolean more = stateMachine.tidyUp(idle ? TIDY_ENTRIES : 0);
+        long pause = more ? TIDY_PAUSE_NANOS : TIDY_LOOK_NANOS - Math.floorMod(nowNanos, TIDY_LOOK_NANOS);
+        loop().tickAt(this::tidyUp, nowNanos + pause);
     }
 
     /** Frees the memory of the replica; after its group was closed. */

@@ -81,6 +81,9 @@ public final class EventLoop implements Executor, AutoCloseable {
     private long nowNanos;
     private long nextTickNanos;
 
+    /** Whose turn it is in a tick, during which tickers may be removed. */
+    private int nextTicker;
+
     /** Whether this iteration has left a batch at the log. */
     private boolean submitted;
 
@@ -187,7 +190,13 @@ public final class EventLoop implements Executor, AutoCloseable {
 
     /** Removes what {@link #addTicker} added. */
     public void removeTicker(Ticker ticker) {
-        tickers.remove(ticker);
+        int at = tickers.indexOf(ticker);
+        if (at >= 0) {
+            tickers.remove(at);
+            if (at < nextTicker) {
+                nextTicker--;
+            }
+        }
     }
 
     /** Lets {@code ticker} be ticked once at {@code atNanos} of {@link #nowNanos()}, beside the regular ticks, if it has any. */
@@ -261,8 +270,9 @@ public final class EventLoop implements Executor, AutoCloseable {
         nowNanos = nanos.getAsLong();
         if (nowNanos - nextTickNanos >= 0) {
             nextTickNanos = nowNanos + TICK_NANOS;
-            for (int i = 0; i < tickers.size(); i++) {
-                tickGuarded(tickers.get(i));
+            nextTicker = 0;
+            while (nextTicker < tickers.size()) {
+                tickGuarded(tickers.get(nextTicker++));
             }
         }
         for (Alarm due = alarms.peek(); due != null && nowNanos - due.nanos >= 0; due = alarms.peek()) {

@@ -91,6 +91,11 @@ final class LeaderPreference {
         return campaignAgainNanos != NEVER && core.role() == Role.CANDIDATE ? NEVER : campaignAgainNanos;
     }
 
+    /** Whether nothing waits for a {@link #tick}. */
+    boolean isIdle() {
+        return campaignAgainNanos == NEVER && handBackAtNanos == NEVER;
+    }
+
     void tick(long nowNanos) {
         if (campaignAgainNanos != NEVER && nowNanos - campaignAgainNanos >= 0) {
             if (core.role() == Role.CANDIDATE && nowNanos - campaignAgainNanos < CANDIDATE_NANOS) {

@@ -64,6 +64,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     private final EntryReader entries;
     private final LogWrites writes;
     private final StatusPublisher publisher;
+    private final GroupTimer timer;
+    private final ContactWaiters contactWaiters;
     private @Nullable LongSupplier leaseClock;
 
     /** Guarded by the loop: whether the group is in the loop's queue of groups to process. */
@@ -121,6 +123,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         this.leadership = new Leadership(this, core, preference);
         this.compaction = new LogCompaction(this, core, snapshots, checkpoints);
         this.writes = new LogWrites(this, core.commitIndex());
+        this.timer = new GroupTimer(loop, this);
+        this.contactWaiters = new ContactWaiters(answers);
         this.recoversMemory = log.memoryLost();
         this.publisher = new StatusPublisher(groupId, core, applying, checkpoints, listener);
     }
@@ -138,6 +142,33 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     public void start() {
         loop.addTicker(this);
         loop.markDirty(this);
+    }
+
+    /** See {@link RaftCore#allowQuiescence}. */
+    public void allowQuiescence() {
+        core.allowQuiescence();
+    }
+
+    /** Whether the group is idle, all its replicas have everything, and its heartbeats are off. Thread-safe. */
+    public boolean isQuiescent() {
+        return timer.isSuspended();
+    }
+
+    /** Somebody waits for the group: if its leader is gone, that is to be noticed from now on. */
+    public void wake() {
+        if (serves() && core.isQuiescent()) {
+            guarded(core::wake);
+        }
+    }
+
+    /** Runs {@code task} when {@link #progress()} is current: at once, unless the group has to be woken for that. */
+    public void whenProgressIsCurrent(Runnable task) {
+        if ((serves() && core.isQuiescent()) || !contactWaiters.isEmpty()) {
+            contactWaiters.add(task, loop.nowNanos());
+            wake();
+        } else {
+            task.run();
+        }
     }
 
     /** The group's number. */
@@ -255,6 +286,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             callback.refused("the replica has failed or is closed");
             return;
         }
+        wake();
         Proposal outcome;
         try {
             outcome = core.changeMembers(change);
@@ -358,6 +390,9 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     /** Lets the core do something; the replica fails if that does. */
     void guarded(Runnable step) {
         try {
+            if (core.isQuiescent()) {
+                core.tick(loop.nowNanos(), clockMillis()); // its time has stood still
+            }
             step.run();
             loop.markDirty(this);
         } catch (RuntimeException | Error e) {
@@ -405,6 +440,12 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             freeze.settle(loop.nowNanos(), core.lastIndex(), applying.index(), core.term());
             hintReachable();
             publisher.publish();
+            if (core.isQuiescent() && !freeze.holds(loop.nowNanos()) && preference.isIdle()) {
+                timer.suspendUntil(core.nextDeadlineNanos());
+            } else {
+                timer.resume();
+            }
+            contactWaiters.settle(core, loop.nowNanos());
         } catch (RuntimeException | Error e) {
             fail("the replica failed", e);
         }
@@ -558,7 +599,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     private void release() {
-        loop.removeTicker(this);
+        timer.stop();
+        contactWaiters.release();
         freeze.breakUp("the replica serves no more");
         proposals.failAll();
         reads.failAll();

@@ -130,6 +130,9 @@ final class Attempts {
             });
             return;
         }
+        if (endpoint != null) {
+            endpoint.group().wake();
+        }
         String target = leaderOrNext(leader, write);
         // Whoever is asked because no leader is known had better say who leads: then the next command goes there.
         boolean relayed = leader != null && !target.equals(leader);

@@ -23,6 +23,16 @@ abstract class Operation {
     @Nullable
     ShardClient holder;
 
+    /** The list that it is in, and its neighbours there. */
+    @Nullable
+    PendingOperations list;
+
+    @Nullable
+    Operation previous;
+
+    @Nullable
+    Operation next;
+
     int attempts;
     /** The attempts at the present shard. */
     int attemptsHere;

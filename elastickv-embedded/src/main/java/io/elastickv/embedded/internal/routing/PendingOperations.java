@@ -2,10 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.embedded.internal.raft.EventLoop;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +16,14 @@ final class PendingOperations {
 
     private final EventLoop loop;
     private final EventLoop.Ticker ticker;
-    private final Set<Operation> operations = new LinkedHashSet<>();
+
+    // Linked through the operations themselves: a set would allocate, and compute an identity hash, for each.
+    private @Nullable Operation first;
+    private @Nullable Operation last;
+
+    /** Only while there are operations: most shards have none at most times. */
+    private boolean ticked;
+
     private long alarmNanos = Long.MAX_VALUE;
 
     /** For {@code ticker}, which is called when something may be due. */
@@ -29,24 +33,56 @@ final class PendingOperations {
     }
 
     void add(Operation operation) {
-        operations.add(operation);
+        operation.list = this;
+        operation.previous = last;
+        if (last == null) {
+            first = operation;
+        } else {
+            last.next = operation;
+        }
+        last = operation;
+        if (!ticked) {
+            ticked = true;
+            loop.addTicker(ticker);
+        }
     }
 
     void remove(Operation operation) {
-        operations.remove(operation);
+        if (operation.list != this) {
+            return;
+        }
+        Operation previous = operation.previous;
+        Operation next = operation.next;
+        if (previous == null) {
+            first = next;
+        } else {
+            previous.next = next;
+        }
+        if (next == null) {
+            last = previous;
+        } else {
+            next.previous = previous;
+        }
+        operation.list = null;
+        operation.previous = null;
+        operation.next = null;
     }
 
     boolean isEmpty() {
-        return operations.isEmpty();
+        return first == null;
     }
 
     void clear() {
-        operations.clear();
+        all().forEach(this::remove);
     }
 
     /** All that are there now; what is done with them may change that. */
     List<Operation> all() {
-        return new ArrayList<>(operations);
+        List<Operation> all = new ArrayList<>();
+        for (Operation operation = first; operation != null; operation = operation.next) {
+            all.add(operation);
+        }
+        return all;
     }
 
     /** Lets {@code operation} be due again in {@code nanos}. */
@@ -60,12 +96,13 @@ final class PendingOperations {
         if (alarmNanos != Long.MAX_VALUE && nowNanos - alarmNanos >= 0) {
             alarmNanos = Long.MAX_VALUE;
         }
-        if (operations.isEmpty()) {
+        if (isEmpty()) {
+            ticked = false;
+            loop.removeTicker(ticker);
             return List.of();
         }
         List<Operation> due = null;
-        for (Iterator<Operation> i = operations.iterator(); i.hasNext(); ) {
-            Operation operation = i.next();
+        for (Operation operation = first; operation != null; operation = operation.next) {
             boolean retries = operation.retryAtNanos != Long.MIN_VALUE;
             if (nowNanos - operation.deadlineNanos >= 0
                     || (operation.attemptPending && nowNanos - operation.attemptDeadlineNanos >= 0)
@@ -84,7 +121,7 @@ final class PendingOperations {
     /** {@code leader} leads now: what waits for the answer of another one soon waits no more. */
     void leaderChanged(@Nullable String leader) {
         long until = loop.nowNanos() + DEPOSED_PATIENCE_NANOS;
-        for (Operation operation : operations) {
+        for (Operation operation = first; operation != null; operation = operation.next) {
             String asked = operation.asked;
             if (operation.attemptPending
                     && asked != null

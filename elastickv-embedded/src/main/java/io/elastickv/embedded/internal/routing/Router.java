@@ -209,10 +209,7 @@ public final class Router implements Routes {
         }
         ShardClient client = route == null ? null : route.client();
         if (client != null) {
-            client.loop().executeUnlessEnded(() -> {
-                client.close("the group is not used any more");
-                client.loop().removeTicker(client);
-            });
+            client.loop().executeUnlessEnded(() -> client.close("the group is not used any more"));
         }
     }
 
@@ -231,12 +228,9 @@ public final class Router implements Routes {
                 new ShardClient(self, route, loop, calls, admission, this, backoff, endpoints.get(route.id()));
         route.client(client);
         String refused = refusal;
-        loop.executeUnlessEnded(() -> {
-            loop.addTicker(client);
-            if (refused != null) {
-                client.close(refused);
-            }
-        });
+        if (refused != null) {
+            loop.executeUnlessEnded(() -> client.close(refused));
+        }
     }
 
     private static void tellClients(RouteTable before, RouteTable after) {

@@ -257,9 +257,8 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     private void leaveIfDone() {
-        if (retired && underway.isEmpty() && !left) {
+        if (retired && underway.isEmpty()) {
             left = true;
-            loop.removeTicker(this);
         }
     }
 

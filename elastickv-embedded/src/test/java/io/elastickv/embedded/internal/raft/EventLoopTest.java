@@ -373,4 +373,20 @@ class EventLoopTest {
             loop.close();
         }
     }
+
+    @Test
+    void aTickerThatRemovesItselfTakesNobodysTurn() {
+        try (ManualLoop manual = new ManualLoop(null)) {
+            AtomicInteger ticks = new AtomicInteger();
+            manual.loop().addTicker(new EventLoop.Ticker() {
+                @Override
+                public void tick(long nowNanos) {
+                    manual.loop().removeTicker(this);
+                }
+            });
+            manual.loop().addTicker(now -> ticks.incrementAndGet());
+            manual.run();
+            assertThat(ticks).hasValue(1);
+        }
+    }
 }

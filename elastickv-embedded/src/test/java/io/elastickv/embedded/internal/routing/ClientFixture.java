@@ -140,7 +140,6 @@ final class ClientFixture implements AutoCloseable {
                 Backoff.RANDOM,
                 null);
         route.client(client);
-        manual.run(() -> manual.loop().addTicker(client));
     }
 
     Told<CommandResult> write(String key) {

@@ -79,8 +79,10 @@ final class Lane {
     }
 
     void think() {
+        long pause = simulation.scenario.pauseNanos(simulation.time.now());
         simulation.time.after(
-                1 + random.nextLong(simulation.isBusy() ? 2 * MILLI : 2 * simulation.scenario.thinkNanos), () -> {
+                1 + pause + random.nextLong(simulation.isBusy() ? 2 * MILLI : 2 * simulation.scenario.thinkNanos),
+                () -> {
                     if (simulation.clientsGoOn) {
                         begin(client.nextCall());
                     }

@@ -99,7 +99,7 @@ final class Replica implements StateMachine, GroupListener {
                 this,
                 simulation.preferredLeader(groupId),
                 recovered.start());
-        useLeases();
+        configure();
         endpoint = new ShardEndpoint(group, machine, process.loop());
     }
 
@@ -141,13 +141,16 @@ final class Replica implements StateMachine, GroupListener {
                 this,
                 preferredLeader,
                 recovered.start());
-        useLeases();
+        configure();
         endpoint = new ShardEndpoint(group, machine, process::background);
     }
 
-    private void useLeases() {
+    private void configure() {
         if (simulation.scenario.leases) {
             group.useLeases(process::nanos);
+        }
+        if (simulation.scenario.idles) {
+            group.allowQuiescence();
         }
     }
 

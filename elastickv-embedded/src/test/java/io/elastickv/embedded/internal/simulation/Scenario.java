@@ -61,6 +61,9 @@ final class Scenario {
     /** Whether leaders read under leases. */
     final boolean leases;
 
+    /** Whether all clients pause now and then, and groups become quiescent. */
+    final boolean idles;
+
     /** What an entry may have in which that is taken in: often less than what was given. */
     final int entryBytes;
 
@@ -122,6 +125,7 @@ final class Scenario {
         pieceBytes = more.nextInt(3) == 0 ? 100 + more.nextInt(1_000) : 256 << 10;
         entryBytes = more.nextBoolean() ? 100 + more.nextInt(1_000) : 31 << 20;
         leases = more.nextInt(4) == 0 && mutation == Mutation.NONE;
+        idles = seed % 3 == 0 && mutation == Mutation.NONE;
     }
 
     private List<Fault> drawFaults(Set<Fault.Kind> only, SplittableRandom random) {
@@ -175,6 +179,11 @@ final class Scenario {
                 + faultyNanos / SECOND + " s with " + faults.size() + " faults, election timeout "
                 + electionNanos / MILLI
                 + " ms" + (elastic ? ", elastic" : "") + (memory ? ", without fsync" : "")
-                + (leases ? ", leases" : "");
+                + (leases ? ", leases" : "") + (idles ? ", idles" : "");
+    }
+
+    /** How much longer all clients pause at this time: three election timeouts of eight, if at all. */
+    long pauseNanos(long nowNanos) {
+        return idles ? Math.max(0, 3 * electionNanos - nowNanos % (8 * electionNanos)) : 0;
     }
 }

@@ -75,6 +75,11 @@ final class Leader {
         return true;
     }
 
+    /** Whether a heartbeat is the next thing to do, if there is anybody to send one to: the last one is answered by now. */
+    boolean isOnlyHeartbeatDue() {
+        return transferTarget == null && !s.workPending && (s.members.count() == 1 || dueInNanos() <= 0);
+    }
+
     long dueInNanos() {
         long due = Math.min(s.replication.dueInNanos(s.commitIndex, s.nowNanos), s.config.heartbeatIntervalNanos());
         return transferTarget == null ? due : Math.min(due, transferDeadlineNanos - s.nowNanos);

@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.MemoryLost;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.PreVoteRequest;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.PreVoteResponse;
+import io.elastickv.embedded.internal.raft.core.RaftMessage.Quiesce;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.ReadIndexRequest;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.ReadIndexResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.RecoverUpTo;
@@ -46,6 +47,7 @@ public final class RaftCore {
     private final SnapshotNeed snapshotNeed;
     private final LostMemory lostMemory;
     private final Elections elections;
+    private final Quiescence quiescence;
 
     private Effects handedOut = new Effects();
     /** Whether a pause was made allowance for, and no other member was heard since. */
@@ -81,6 +83,7 @@ public final class RaftCore {
         snapshotNeed = new SnapshotNeed(s, follower);
         lostMemory = new LostMemory(s, follower, random.nextLong());
         elections = new Elections(s, follower, leader, snapshotNeed, lostMemory);
+        quiescence = new Quiescence(s);
         toldTerm = restored.hardState().term();
         if (s.mayHavePromised()) {
             s.promise.forgotten(toldTerm, nowNanos + config.leases().longestNanos());
@@ -110,7 +113,12 @@ public final class RaftCore {
         if (gap <= 0) {
             return;
         }
-        long late = Math.min(gap, nowNanos - nextDeadlineNanos());
+        if (quiescence.isQuiescent()) {
+            s.nowNanos = nowNanos;
+            tickQuiescent();
+            return;
+        }
+        long late = gap <= s.config.heartbeatIntervalNanos() ? 0 : Math.min(gap, nowNanos - nextDeadlineNanos());
         s.nowNanos = nowNanos;
         if (late > s.config.heartbeatIntervalNanos() && !pauseForgiven) {
             // This process stood still past a deadline, so it cannot tell who else was silent: what others said in
@@ -123,7 +131,9 @@ public final class RaftCore {
         String known = s.election.leader();
         s.reads.expire(nowNanos, known, s.out);
         if (s.election.isLeader()) {
-            if (!leader.tick()) {
+            if (quiescence.mayBegin() && leader.isOnlyHeartbeatDue()) {
+                quiescence.announce();
+            } else if (!leader.tick()) {
                 elections.becomeFollower(s.election.term(), null);
             }
             return;
@@ -140,12 +150,38 @@ public final class RaftCore {
         }
     }
 
+    private void tickQuiescent() {
+        if (s.nowNanos - quiescence.untilNanos() < 0) {
+            return;
+        }
+        if (s.election.isLeader()) {
+            quiescence.announce();
+        } else {
+            wake();
+        }
+    }
+
+    /** Lets the group become {@linkplain #isQuiescent quiescent} when this member leads it; all members must know how. */
+    public void allowQuiescence() {
+        quiescence.allow();
+    }
+
+    /** The group is in use: heartbeats and election timers run for an election timeout at least. Events imply it. */
+    public void wake() {
+        if (quiescence.end() && !s.election.isLeader()) {
+            // Silence was agreed on, so it is no reason to help in deposing the leader.
+            s.election.heardFromLeader(s.nowNanos);
+            follower.callLeader();
+        }
+    }
+
     /**
      * Campaigns now if there is no leader: for the first formation of a group. Starts with a pre-vote. Without effect on a
      * member that must not be elected: a learner, one without its state or memory.
      */
     public void campaign() {
         s.checkUsable();
+        wake();
         elections.campaign();
     }
 
@@ -188,6 +224,13 @@ public final class RaftCore {
             s.replication.peer(sender).reachable = true;
         } else if (onlyFromMembers(message) || from.equals(s.config.self())) {
             return;
+        }
+        if (message instanceof Quiesce m && follows(from, m) && follower.agrees() && quiescence.follow(m)) {
+            return;
+        }
+        // Heartbeats are answered in an idle group, too.
+        if (quiescence.isQuiescent() || !(message instanceof AppendResponse)) {
+            wake();
         }
         if (message instanceof PreVoteRequest m) {
             elections.onPreVoteRequest(from, m); // its term is a question, not a fact
@@ -242,6 +285,9 @@ public final class RaftCore {
             if (follows(from, m)) {
                 elections.onTimeoutNow();
             }
+        } else if (message instanceof Quiesce) {
+            // This member cannot follow it. Any answer wakes the sender, and the term deposes one of the past.
+            s.out.send(from, new AppendResponse(s.election.term(), 0, true, 0, 0, 0, 0, 0));
         } else if (message instanceof SnapshotRequired m) {
             if (follows(from, m)) {
                 snapshotNeed.required(m.leastIndex());
@@ -305,6 +351,7 @@ public final class RaftCore {
         if (payloads.isEmpty()) {
             throw new IllegalArgumentException("payloads is empty");
         }
+        wake();
         return s.election.isLeader() ? leader.propose(payloads) : new Proposal.NotLeader(s.election.leader());
     }
 
@@ -317,6 +364,7 @@ public final class RaftCore {
      */
     public Proposal changeMembers(MemberChange change) {
         s.checkUsable();
+        wake();
         return s.election.isLeader() ? leader.change(change) : new Proposal.NotLeader(s.election.leader());
     }
 
@@ -359,6 +407,7 @@ public final class RaftCore {
             throw s.broken("a snapshot at " + index + " was installed over a state at " + s.appliedIndex
                     + " with a log that starts at " + s.log.firstIndex());
         }
+        wake();
         long known = s.log.termAt(index);
         if (known != term && known != RaftLog.NO_TERM && index <= s.commitIndex) {
             throw s.broken(
@@ -394,6 +443,7 @@ public final class RaftCore {
      */
     public void read(long context) {
         s.checkUsable();
+        wake();
         if (s.election.isLeader()) {
             s.reads.addOnLeader(null, context, s.nowNanos);
         } else if (s.election.leader() != null) {
@@ -419,6 +469,7 @@ public final class RaftCore {
                     + s.members.configuration().voters());
         }
         if (s.election.isLeader() && !to.equals(s.config.self())) {
+            wake();
             leader.transfer(to);
         }
     }
@@ -495,6 +546,7 @@ public final class RaftCore {
         if (progress.reachable == reachable) {
             return;
         }
+        wake();
         progress.reachable = reachable;
         if (s.election.isLeader()) {
             if (!reachable) {
@@ -569,6 +621,14 @@ public final class RaftCore {
     }
 
     // ------------------------------------------------------------------------------------------------ views
+
+    /**
+     * Whether the group is idle, and this member neither sends nor expects heartbeats. It needs no {@link #tick} then
+     * until {@link #nextDeadlineNanos()}, except for one before the next event.
+     */
+    public boolean isQuiescent() {
+        return quiescence.isQuiescent();
+    }
 
     /** This member's role. */
     public Role role() {
@@ -679,6 +739,9 @@ public final class RaftCore {
 
     /** When {@link #tick} has something to do next, on the clock it is given. */
     public long nextDeadlineNanos() {
+        if (quiescence.isQuiescent()) {
+            return quiescence.untilNanos();
+        }
         long due = s.reads.dueInNanos(s.nowNanos);
         if (s.election.isLeader()) {
             due = Math.min(due, leader.dueInNanos());

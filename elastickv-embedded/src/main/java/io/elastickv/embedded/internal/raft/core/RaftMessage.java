@@ -141,6 +141,14 @@ public sealed interface RaftMessage {
     record TimeoutNow(long term) implements RaftMessage {}
 
     /**
+     * The leader of an idle group sends no heartbeats from now on. Answered only by a member that needs them.
+     *
+     * @param term the leader's term
+     * @param commitIndex the end of its log, all of which is committed
+     */
+    record Quiesce(long term, long commitIndex) implements RaftMessage {}
+
+    /**
      * A follower asks for a read point (Ongaro, 6.4).
      *
      * @param term the follower's term

@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.MemoryLost;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.PreVoteRequest;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.PreVoteResponse;
+import io.elastickv.embedded.internal.raft.core.RaftMessage.Quiesce;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.ReadIndexRequest;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.ReadIndexResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.RecoverUpTo;
@@ -44,6 +45,7 @@ public final class RaftMessageCodec {
     private static final byte SNAPSHOT_REQUIRED = 10;
     private static final byte MEMORY_LOST = 11;
     private static final byte RECOVER_UP_TO = 12;
+    private static final byte QUIESCE = 13;
 
     /**
      * Stands behind the fields that the first released version knows, before those that came later, if there is anything to say
@@ -105,6 +107,8 @@ public final class RaftMessageCodec {
             return size + Long.BYTES;
         } else if (message instanceof RecoverUpTo m) {
             return size + Long.BYTES + varintSize(m.lastIndex());
+        } else if (message instanceof Quiesce m) {
+            return size + varintSize(m.commitIndex());
         }
         throw new AssertionError(message);
     }
@@ -197,6 +201,10 @@ public final class RaftMessageCodec {
             putVarint(out, m.term());
             out.putLong(m.context());
             putVarint(out, m.lastIndex());
+        } else if (message instanceof Quiesce m) {
+            out.put(QUIESCE);
+            putVarint(out, m.term());
+            putVarint(out, m.commitIndex());
         } else {
             throw new AssertionError(message);
         }
@@ -233,6 +241,7 @@ public final class RaftMessageCodec {
                             getVarint(in),
                             getVarint(in),
                             getMore(in));
+                case QUIESCE -> new Quiesce(term, getVarint(in));
                 case TIMEOUT_NOW -> new TimeoutNow(term);
                 case READ_INDEX_REQUEST -> new ReadIndexRequest(term, in.getLong());
                 case READ_INDEX_RESPONSE ->

@@ -101,6 +101,10 @@ final class ReadRounds {
         reads.clear();
     }
 
+    boolean isEmpty() {
+        return !anyOnLeader() && toForward.isEmpty() && forwarded.isEmpty();
+    }
+
     boolean anyOnLeader() {
         return !waiting.isEmpty() || !inRound.isEmpty();
     }

@@ -29,6 +29,9 @@ final class Replication {
 
     private long term;
 
+    /** Since when the followers are expected to answer: not while the group is quiescent. */
+    private long awaitedNanos;
+
     /** The entries built last, for the next peer that needs the same ones. */
     private List<LogEntry> builtEntries = List.of();
 
@@ -40,6 +43,7 @@ final class Replication {
         this.members = members;
         this.log = log;
         this.lease = lease;
+        this.awaitedNanos = nowNanos;
         membersChanged(log.lastIndex() + 1, nowNanos);
         // A commit index that has nothing to travel with waits this long for company before it goes alone: under load
         // the next append carries it for nothing, and reads on followers learn it from their read point.
@@ -135,14 +139,33 @@ final class Replication {
     /** Whether a majority of the voters was heard of within an election timeout (Ongaro, 6.2). */
     boolean quorumActive(long nowNanos) {
         int active = 0;
+        boolean justAsked = nowNanos - awaitedNanos < config.electionTimeoutNanos();
         for (int i = 0; i < members.voters(); i++) {
             Progress peer = peers[i];
             if (i == members.self()
-                    || (peer.reachable && nowNanos - peer.lastContactNanos < config.electionTimeoutNanos())) {
+                    || (peer.reachable
+                            && (justAsked || nowNanos - peer.lastContactNanos < config.electionTimeoutNanos()))) {
                 active++;
             }
         }
         return active >= members.quorum();
+    }
+
+    /** Heartbeats begin again. */
+    void awaitContact(long nowNanos) {
+        awaitedNanos = nowNanos;
+    }
+
+    /** Whether every follower has answered a moment ago, has the log up to {@code index}, and was told that it is committed. */
+    boolean allHave(long index, long nowNanos) {
+        for (Progress peer : peers) {
+            boolean answers = peer.reachable && nowNanos - peer.lastContactNanos < 2 * config.heartbeatIntervalNanos();
+            if (peer.ordinal != members.self()
+                    && !(answers && peer.matchIndex == index && peer.sentCommitIndex == index)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** The voter to hand leadership to: reachable if any is, and as far as any of those. */

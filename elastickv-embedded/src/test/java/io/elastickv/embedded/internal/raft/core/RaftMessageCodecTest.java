@@ -44,6 +44,7 @@ class RaftMessageCodecTest {
                     new RaftMessage.AppendResponse(5, 7, true, 6, 6, 0, 0, 0, 300)),
             new Golden("0106050701060600" + "0000", new RaftMessage.AppendResponse(5, 7, true, 6, 6, 0, 0, 0)),
             new Golden("0106050700010009" + "0802", new RaftMessage.AppendResponse(5, 7, false, 1, 0, 9, 8, 2)),
+            new Golden("010d05ac02", new RaftMessage.Quiesce(5, 300)),
             new Golden("010705", new RaftMessage.TimeoutNow(5)),
             new Golden("010805fffffffffffffffe", new RaftMessage.ReadIndexRequest(5, -2)),
             new Golden(
@@ -188,7 +189,7 @@ class RaftMessageCodecTest {
 
     private static RaftMessage randomMessage(SplittableRandom random) {
         long term = number(random);
-        return switch (random.nextInt(14)) {
+        return switch (random.nextInt(15)) {
             case 0 -> new RaftMessage.PreVoteRequest(term, number(random), number(random));
             case 1 -> new RaftMessage.PreVoteResponse(term, number(random), random.nextBoolean());
             case 2 -> new RaftMessage.VoteRequest(term, number(random), number(random), random.nextBoolean());
@@ -214,6 +215,7 @@ class RaftMessageCodecTest {
             case 10 -> new RaftMessage.RecoverUpTo(term, random.nextLong(), number(random));
             case 11 -> new RaftMessage.PreVoteResponse(term, number(random), random.nextBoolean(), number(random));
             case 12 -> new RaftMessage.VoteResponse(term, random.nextBoolean(), number(random));
+            case 13 -> new RaftMessage.Quiesce(term, number(random));
             default -> randomAppend(term, random);
         };
     }

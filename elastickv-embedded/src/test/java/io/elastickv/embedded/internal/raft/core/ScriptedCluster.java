@@ -452,6 +452,8 @@ final class ScriptedCluster {
             return "MemoryLost" + t.trim();
         } else if (message instanceof RaftMessage.RecoverUpTo m) {
             return "RecoverUpTo" + t + m.lastIndex();
+        } else if (message instanceof RaftMessage.Quiesce m) {
+            return "Quiesce" + t + m.commitIndex();
         }
         return "TimeoutNow" + t.trim();
     }

@@ -26,8 +26,8 @@ final class SimCluster {
     static final long MILLI = 1_000_000;
     static final long TICK_NANOS = 10 * MILLI;
     private static final long FAULTY_NANOS = 1_500 * MILLI;
-    /** Long enough for some to go on without those who come late. */
-    private static final long POWER_CUTS_NANOS = 5_000 * MILLI;
+    /** Long enough for some to go on without those who come late, and for groups to be idle. */
+    private static final long LONG_FAULTY_NANOS = 5_000 * MILLI;
 
     private static final long RECOVERY_NANOS = 15_000 * MILLI;
 
@@ -152,7 +152,7 @@ final class SimCluster {
         after(0, this::client);
         faults.begin();
         admin.begin();
-        runUntil(nowNanos + (profile == Profile.POWER_CUTS ? POWER_CUTS_NANOS : FAULTY_NANOS));
+        runUntil(nowNanos + (profile == Profile.POWER_CUTS || mutation.idles() ? LONG_FAULTY_NANOS : FAULTY_NANOS));
         heal();
         checkRecovery();
     }
@@ -320,7 +320,8 @@ final class SimCluster {
 
     private void client() {
         if (faulty) {
-            after(random.nextLong(4 * MILLI), this::client);
+            boolean pauses = mutation.idles() && random.nextInt(20) == 0;
+            after(random.nextLong((pauses ? 1_000 : 4) * MILLI), this::client);
         }
         SimNode node = nodes.get(random.nextInt(nodes.size()));
         if (!node.running()) {

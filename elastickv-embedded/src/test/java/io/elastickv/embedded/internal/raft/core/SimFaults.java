@@ -26,6 +26,9 @@ final class SimFaults {
     int statesLost;
     int powerCuts;
 
+    /** How many faults met a quiescent group. */
+    int whileQuiescent;
+
     SimFaults(SimCluster cluster) {
         c = cluster;
         random = c.random;
@@ -48,9 +51,14 @@ final class SimFaults {
         if (!c.faulty) {
             return;
         }
-        c.after(random.nextLong((profile == Profile.LEADERS_DIE_YOUNG ? 300 : 60) * MILLI), this::trouble);
+        c.after(
+                random.nextLong((c.mutation.idles() ? 600 : profile == Profile.LEADERS_DIE_YOUNG ? 300 : 60) * MILLI),
+                this::trouble);
         if (c.nowNanos < calmUntilNanos) {
             return;
+        }
+        if (c.nodes.stream().anyMatch(node -> node.up() && node.core().isQuiescent())) {
+            whileQuiescent++;
         }
         if (c.leases.race()) {
             return;

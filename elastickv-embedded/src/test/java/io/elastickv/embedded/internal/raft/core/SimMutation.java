@@ -17,6 +17,14 @@ class SimMutation {
         }
     };
 
+    /** None either; clients and faults pause for so long that groups become quiescent. */
+    static final SimMutation IDLE = new SimMutation() {
+        @Override
+        boolean idles() {
+            return true;
+        }
+    };
+
     private final SimCluster.@Nullable Profile profile;
     private final Rules rules;
 
@@ -45,11 +53,16 @@ class SimMutation {
 
     /** Whether nothing is broken. */
     final boolean isNone() {
-        return this == NONE || this == LEASES;
+        return this == NONE || this == LEASES || this == IDLE;
     }
 
     /** Whether leaders read under leases. */
     boolean leases() {
+        return false;
+    }
+
+    /** Whether groups become quiescent. */
+    boolean idles() {
         return false;
     }
 

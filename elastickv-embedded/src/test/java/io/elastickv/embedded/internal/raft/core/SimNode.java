@@ -155,6 +155,9 @@ final class SimNode {
                 cluster.wallMillis(),
                 cluster.random.split(),
                 cluster.mutation.rules());
+        if (cluster.mutation.idles()) {
+            core.allowQuiescence();
+        }
         cluster.after(cluster.random.nextLong(SimCluster.TICK_NANOS), () -> tick(mine));
         drain();
     }

@@ -26,6 +26,11 @@ class SimulationTest {
         run(SimMutation.LEASES);
     }
 
+    @Test
+    void quiescentGroupsSurviveFaults() {
+        run(SimMutation.IDLE);
+    }
+
     private static void run(SimMutation mutation) {
         Long only = Long.getLong("sim.seed");
         long from = only != null ? only : FIRST;
@@ -40,6 +45,7 @@ class SimulationTest {
         long wiped = 0;
         long memories = 0;
         long states = 0;
+        long quiescent = 0;
         long simulatedNanos = 0;
         long startNanos = System.nanoTime();
         for (long seed = from; seed <= to; seed++) {
@@ -55,6 +61,7 @@ class SimulationTest {
             events += cluster.eventsRun;
             changes += cluster.oracle.changesCommitted;
             wiped += cluster.faults.wiped;
+            quiescent += cluster.faults.whileQuiescent;
             memories += cluster.faults.memoriesLost;
             states += cluster.faults.statesLost;
             simulatedNanos += cluster.nowNanos - SimCluster.START_NANOS;
@@ -84,6 +91,9 @@ class SimulationTest {
             assertThat(wiped).isPositive();
             assertThat(memories).isPositive();
             assertThat(states).isPositive();
+            if (mutation.idles()) {
+                assertThat(quiescent).as("faults that met a quiescent group").isGreaterThan(seeds);
+            }
         }
     }
 }

@@ -1,0 +1,130 @@
+package io.elastickv.embedded.internal.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Three voters with an election timeout of 1 s, of which n1 leads. */
+class QuiescenceTest {
+
+    private static final List<String> ALL = List.of("n1", "n2", "n3");
+
+    private final ScriptedCluster cluster = new ScriptedCluster(3);
+
+    @BeforeEach
+    void anIdleGroup() {
+        cluster.core("n1").allowQuiescence();
+        cluster.elect("n1");
+        live(1_500);
+        assertThat(ALL).allMatch(this::isQuiescent);
+        cluster.transcript();
+    }
+
+    private void live(long millis) {
+        for (long i = 0; i < millis; i += 10) {
+            cluster.pass(10);
+            cluster.settle();
+        }
+    }
+
+    private boolean isQuiescent(String member) {
+        return cluster.core(member).isQuiescent();
+    }
+
+    private void assertSuccessor() {
+        assertThat(List.of(cluster.core("n2").role(), cluster.core("n3").role()))
+                .containsExactlyInAnyOrder(Role.LEADER, Role.FOLLOWER);
+    }
+
+    @Test
+    void eachFollowerGetsOneMessageInFiveSecondsAndSendsNone() {
+        live(60_000);
+        assertThat(cluster.transcript().lines()).hasSize(2 * 12).allMatch(line -> line.contains("Quiesce"));
+    }
+
+    @Test
+    void aWriteAndAReadWaitForNothingAndDeposeNobody() {
+        live(20_000);
+        cluster.propose("n1", "a");
+        cluster.pass(10);
+        cluster.settle();
+        assertThat(cluster.core("n1").commitIndex()).isEqualTo(2);
+
+        live(20_000);
+        cluster.read("n2", 1);
+        cluster.settle();
+        assertThat(cluster.readsReady).extracting(Effects.ReadReady::index).containsExactly(2L);
+        live(3_000);
+        assertThat(cluster.transcript()).doesNotContain("Vote");
+        assertThat(ALL).allMatch(this::isQuiescent);
+    }
+
+    @Test
+    void aLeaderWhoseNodeIsGoneIsReplacedAsSoonAsEver() {
+        cluster.crash("n1");
+        cluster.core("n2").peerReachable("n1", false);
+        cluster.core("n3").peerReachable("n1", false);
+        live(110);
+        assertSuccessor();
+    }
+
+    @Test
+    void aLeaderThatEndsUnnoticedIsReplacedWhenSomebodyWaits() {
+        cluster.crash("n1");
+        cluster.core("n2").wake();
+        live(4_000);
+        assertSuccessor();
+    }
+
+    @Test
+    void aLeaderThatEndsUnnoticedIsReplacedAlsoWhenNobodyWaits() {
+        cluster.crash("n1");
+        live((Quiescence.PATIENCE_TIMEOUTS + 2) * 1_000);
+        assertSuccessor();
+    }
+
+    @Test
+    void aFollowerThatIsWokenGetsHeartbeats() {
+        cluster.core("n2").wake();
+        live(3_000);
+        assertThat(cluster.transcript()).contains("n1->n2 Append").doesNotContain("Vote");
+    }
+
+    @Test
+    void aRestartedFollowerFindsItsLeader() {
+        cluster.crash("n2");
+        cluster.start("n2");
+        live(4_000);
+        assertThat(cluster.core("n2").leader()).isEqualTo("n1");
+        assertThat(cluster.core("n2").term()).isEqualTo(1);
+    }
+
+    @Test
+    void aLeaderThatWasReplacedUnnoticedServesNothingAndStepsDown() {
+        cluster.isolate("n1");
+        live(10_000);
+        assertSuccessor();
+        cluster.read("n1", 1);
+        live(1_100);
+        assertThat(cluster.readsReady).isEmpty();
+        assertThat(cluster.core("n1").role()).isEqualTo(Role.FOLLOWER);
+    }
+
+    @Test
+    void heartbeatsGoOnWhileAMemberIsSilent() {
+        cluster.isolate("n3");
+        cluster.core("n1").wake();
+        live(5_000);
+        assertThat(isQuiescent("n1")).isFalse();
+    }
+
+    @Test
+    void aLeaderThatWasNotAllowedToSendsHeartbeatsForEver() {
+        cluster.core("n1").transferLeadership("n2");
+        live(10_000);
+        assertSuccessor();
+        assertThat(cluster.transcript()).doesNotContain("Quiesce");
+    }
+}
