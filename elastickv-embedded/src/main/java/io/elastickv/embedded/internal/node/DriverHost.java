@@ -124,7 +124,7 @@ final class DriverHost implements AutoCloseable {
             }
             driver.raiseVersion(clock.getAsLong());
             publish();
-            if (drives) {
+            if (drives && driver.isDue(clock.getAsLong())) {
                 driver.round(clock.getAsLong());
                 publish();
                 scale();

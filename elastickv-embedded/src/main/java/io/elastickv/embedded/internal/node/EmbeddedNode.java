@@ -73,9 +73,10 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
     private EmbeddedNode(NodeConfig config, @Nullable NodeDirectory directory, @Nullable NodeLog log) {
         this.config = config;
         this.lifecycle = new Lifecycle(config.name());
-        this.threads = new NodeThreads(config.name());
-        this.callbacks = new Callbacks(config, threads);
         this.groups = new LocalGroups(config.name(), shards);
+        this.threads = new NodeThreads(config.name(), groups::areQuiescent);
+        this.callbacks = new Callbacks(config, threads);
+
         this.channel = new ClusterChannel(Admission.channel(config, directory), this);
         this.router = new Router(
                 config.name(), channel.rpc(), channel::isConnected, config.maxOperations(), config.maxOperationBytes());
@@ -225,11 +226,13 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
         callbacks.begin(threads);
         placement.begin(threads);
         threads.every(STATUS_MILLIS, backups::expire);
-        threads.every(REPAIR_MILLIS, () -> membership.repair(placement.catalog().state()));
+        threads.everyUnlessIdle(
+                REPAIR_MILLIS, () -> membership.repair(placement.catalog().state()));
         threads.every(EXPIRY_MILLIS, () -> router.expireWaiting(System.nanoTime(), admission::problem));
         if (storage != null) {
             storage.begin(backups::claims, this::failNode);
         }
+        threads.startPeriodicTasks();
     }
 
     /** Brings the network up, and the node into its cluster, which may form later. */

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.backup.ExportableShard;
+import io.elastickv.embedded.internal.placement.Catalog;
 import io.elastickv.embedded.internal.raft.GroupName;
 import io.elastickv.embedded.internal.raft.core.MalformedMessageException;
 import io.elastickv.embedded.internal.raft.core.RaftMessage;
@@ -72,6 +73,19 @@ final class LocalGroups {
     ExportableShard exportable(int shard) {
         ShardHost host = hosts.get(shard);
         return host == null ? null : host.exportable();
+    }
+
+    /** Whether there are shards here, and all are quiescent. The catalog never is. */
+    boolean areQuiescent() {
+        boolean any = false;
+        for (ShardHost host : hosts.values()) {
+            if (host.group().isQuiescent()) {
+                any = true;
+            } else if (host.group().groupId() != Catalog.GROUP) {
+                return false;
+            }
+        }
+        return any;
     }
 
     /** Tells all groups whether {@code peer} can be reached. */

@@ -265,10 +265,11 @@ final class LocalReplicas {
      * Opens replicas anew that have failed, or are to go on alone, in the background; to be called a few times a second.
      */
     synchronized void reviveFailed() {
+        Set<Integer> neededParents = neededParents();
         for (ShardHost host : hosts.values()) {
             int shard = host.group().groupId();
             boolean goesOnAlone = alone.containsKey(shard);
-            if ((host.group().status().failed() || goesOnAlone || isNeededByAChild(shard))
+            if ((host.group().status().failed() || goesOnAlone || neededParents.contains(shard))
                     && (ReplicaRevival.hasStateOfItsOwn(host) || (!goesOnAlone && ReplicaRevival.hasPeers(host)))
                     && revival.begin(shard)) {
                 openAnew(host, null);
@@ -280,11 +281,15 @@ final class LocalReplicas {
         running.end(host, stop -> revival.open(host, stop, failed -> replace(failed, handed)));
     }
 
-    private boolean isNeededByAChild(int shard) {
-        return hosts.values().stream()
-                .anyMatch(host -> host.birth().isSplitOff()
-                        && host.birth().parent() == shard
-                        && ReplicaRevival.needsItsParent(host));
+    /** The shards of whose logs a failed replica has to be made again. */
+    private Set<Integer> neededParents() {
+        Set<Integer> parents = new TreeSet<>();
+        for (ShardHost host : hosts.values()) {
+            if (host.birth().isSplitOff() && ReplicaRevival.needsItsParent(host)) {
+                parents.add(host.birth().parent());
+            }
+        }
+        return parents;
     }
 
     /** Makes another replica; from what its parent {@code handed} over, if that is not null. */

@@ -124,7 +124,8 @@ final class NodePlacement implements AutoCloseable {
     void begin(NodeThreads threads) {
         threads.every(REPORT_MILLIS, reports::report);
         threads.every(SAVE_MILLIS, this::save);
-        threads.every(FOLLOW_MILLIS, () -> shards.values().forEach(host -> follower.applyTo(host, catalog.state())));
+        threads.everyUnlessIdle(
+                FOLLOW_MILLIS, () -> shards.values().forEach(host -> follower.applyTo(host, catalog.state())));
     }
 
     /** The catalog as far as it is known before others are heard; saved in the node's directory from now on. */

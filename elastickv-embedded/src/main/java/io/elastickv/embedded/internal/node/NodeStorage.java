@@ -150,12 +150,12 @@ final class NodeStorage implements AutoCloseable {
      */
     void begin(IntPredicate spared, Consumer<String> lost) {
         checkpoints.spare(spared);
-        threads.every(NodeCheckpoints.POLL_MILLIS, checkpoints::poll);
-        threads.every(NodeCheckpoints.POLL_MILLIS, replicas::lookAfterSplits);
-        threads.every(
+        threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, checkpoints::poll);
+        threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, replicas::lookAfterSplits);
+        threads.everyUnlessIdle(
                 NodeCheckpoints.POLL_MILLIS,
                 new SplitCleanup(self, this::states, threads.readers(), System::nanoTime)::poll);
-        threads.every(REPAIR_MILLIS, replicas::reviveFailed);
+        threads.everyUnlessIdle(REPAIR_MILLIS, replicas::reviveFailed);
         threads.every(DEFENCE_MILLIS, () -> {
             String why = directory.defend();
             if (why != null) {

@@ -31,8 +31,11 @@ final class NodeThreads implements AutoCloseable {
     private final ScheduledExecutorService placement;
     private final ExecutorService acting;
     private final ExecutorService births;
+    private final PeriodicTasks periodic;
 
-    NodeThreads(String node) {
+    /** {@code idle} says whether all shards of the node are quiescent. */
+    NodeThreads(String node, BooleanSupplier idle) {
+        this.periodic = new PeriodicTasks(idle);
         ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1, named(node, "control"));
         scheduler.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         scheduler.setContinueExistingPeriodicTasksAfterShutdownPolicy(false);
@@ -129,10 +132,21 @@ final class NodeThreads implements AutoCloseable {
         }
     }
 
-    /** Runs {@code task} again and again, first after so many milliseconds. */
+    /** Runs {@code task} every so many milliseconds, from {@link #startPeriodicTasks} on. */
     void every(long millis, Runnable task) {
+        periodic.add(millis, false, guarded(task));
+    }
+
+    /** As {@link #every}, but only once a second while the node is idle: for tasks that go through all its replicas. */
+    void everyUnlessIdle(long millis, Runnable task) {
+        periodic.add(millis, true, guarded(task));
+    }
+
+    /** Once. */
+    void startPeriodicTasks() {
+        long millis = PeriodicTasks.BEAT_MILLIS;
         ScheduledFuture<?> unused =
-                control.scheduleWithFixedDelay(guarded(task), millis, millis, TimeUnit.MILLISECONDS);
+                control.scheduleWithFixedDelay(guarded(periodic::beat), millis, millis, TimeUnit.MILLISECONDS);
     }
 
     /** Runs {@code task} again and again, first at once, for as long as it says that it has something left to do. */

@@ -33,12 +33,12 @@ final class Processors {
     }
 
     private static double inUse(OperatingSystemMXBean system, long elapsedNanos) {
-        double all = system.getCpuLoad();
+
         double quota = QUOTA.processors();
         long before = hadNanos;
         hadNanos = system.getProcessCpuTime();
         return before < 0 || quota >= system.getAvailableProcessors()
-                ? all
+                ? system.getCpuLoad()
                 : Math.min(1, (hadNanos - before) / (quota * elapsedNanos));
     }
 }

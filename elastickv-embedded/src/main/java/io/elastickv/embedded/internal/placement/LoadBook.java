@@ -26,7 +26,12 @@ public final class LoadBook {
     private static final int VERSION = 1;
     private static final int MAX_REPORT_BYTES = 16 << 20;
 
-    private record Heard(LoadReport report, long atMillis) {}
+    private record Heard(LoadReport report, long atMillis, Map<Integer, Boolean> caughtUp) {
+        Heard(LoadReport report, long atMillis) {
+            this(report, atMillis, new HashMap<>());
+            report.replicas().forEach(replica -> caughtUp.put(replica.shard(), replica.caughtUp()));
+        }
+    }
 
     private final PlanSettings.Costs costs;
     private final double coldOpsPerSecond;
@@ -149,14 +154,7 @@ public final class LoadBook {
     public synchronized @Nullable Boolean caughtUp(String node, int shard, long nowMillis) {
         forgetSilent(nowMillis);
         Heard heard = byNode.get(node);
-        if (heard != null) {
-            for (LoadReport.Replica replica : heard.report.replicas()) {
-                if (replica.shard() == shard) {
-                    return replica.caughtUp();
-                }
-            }
-        }
-        return null;
+        return heard == null ? null : heard.caughtUp.get(shard);
     }
 
     /** The operations per second of each slot. */

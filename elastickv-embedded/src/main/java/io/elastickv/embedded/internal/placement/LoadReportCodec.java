@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.shard.MeterReading;
-import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -184,7 +184,21 @@ public final class LoadReportCodec {
     }
 
     /** Bytes being written. */
-    static final class Out extends ByteArrayOutputStream {
+    static final class Out {
+        // No ByteArrayOutputStream: that takes a lock for each of some 50,000 bytes.
+        private byte[] written = new byte[256];
+        private int length;
+
+        void write(int value) {
+            if (length == written.length) {
+                written = Arrays.copyOf(written, 2 * length);
+            }
+            written[length++] = (byte) value;
+        }
+
+        byte[] toByteArray() {
+            return Arrays.copyOf(written, length);
+        }
 
         void varint(long value) {
             long rest = value;
@@ -201,7 +215,9 @@ public final class LoadReportCodec {
 
         void bytes(byte[] value) {
             varint(value.length);
-            write(value, 0, value.length);
+            for (byte one : value) {
+                write(one);
+            }
         }
     }
 

@@ -87,6 +87,14 @@ public final class PlacementDriver {
         }
     }
 
+    /** Whether a {@link #round} has anything to do that cannot wait for the next plan. */
+    public boolean isDue(long now) {
+        return state.revision() == 0
+                || !state.running().isEmpty()
+                || now - plannedMillis >= settings.planMillis()
+                || state.nodes().values().stream().anyMatch(node -> node.lifecycle() == NodeState.Lifecycle.JOINING);
+    }
+
     /**
      * One round; to be called a few times a second.
      *

@@ -9,8 +9,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,22 +64,21 @@ public record ShardFigures(
         double reads = 0;
         double steady = writes.steadyWritesPerSecond();
         double bytes = writes.writeBytesPerSecond();
-        SortedMap<Integer, Double> slots = new TreeMap<>();
+        SlotLoads slots = SlotLoads.UNKNOWN;
         Map<KeyOfSlot, Double> keys = new HashMap<>();
         for (Told each : told) {
             MeterReading reading = each.replica().reading();
             reads += reading.readsPerSecond();
             steady += reading.steadyReadsPerSecond();
             bytes += reading.readBytesPerSecond();
-            Map<Integer, Double> here = new HashMap<>();
-            add(reading.slots(), reading.slotReads(), here);
+            SlotLoads here = SlotLoads.of(reading.slots(), reading.slotReads());
             if (each.node().equals(first.node()) && reading.slots().length > 0) {
                 // Otherwise it does not tell of slots on purpose, as it does not know their keys yet.
-                add(writes.slots(), writes.slotWrites(), here);
+                here = here.plus(SlotLoads.of(writes.slots(), writes.slotWrites()));
             }
-            here.forEach((slot, ops) -> slots.merge(slot, ops, Double::sum));
+            slots = slots.plus(here);
             for (MeterReading.Key key : reading.hotKeys()) {
-                double ops = key.shareOfSlot() * here.getOrDefault(key.slot(), 0.0);
+                double ops = key.shareOfSlot() * here.of(key.slot());
                 keys.merge(new KeyOfSlot(key.slot(), Bytes.copyOf(key.key())), ops, Double::sum);
             }
         }
@@ -95,7 +92,7 @@ public record ShardFigures(
                 writes.applyNanosPerSecond(),
                 leader.entries(),
                 leader.sizeBytes(),
-                slotLoads(slots),
+                slots,
                 hotKeys(keys, slots));
     }
 
@@ -110,26 +107,7 @@ public record ShardFigures(
         return readings.get(readings.size() / 2);
     }
 
-    private static void add(int[] slots, double[] ops, Map<Integer, Double> sums) {
-        for (int i = 0; i < slots.length; i++) {
-            if (ops[i] > 0) {
-                sums.merge(slots[i], ops[i], Double::sum);
-            }
-        }
-    }
-
-    private static SlotLoads slotLoads(SortedMap<Integer, Double> slots) {
-        int[] numbers = new int[slots.size()];
-        double[] loads = new double[slots.size()];
-        int at = 0;
-        for (Map.Entry<Integer, Double> slot : slots.entrySet()) {
-            numbers[at] = slot.getKey();
-            loads[at++] = slot.getValue();
-        }
-        return SlotLoads.of(numbers, loads);
-    }
-
-    private static List<HotKey> hotKeys(Map<KeyOfSlot, Double> keys, Map<Integer, Double> slots) {
+    private static List<HotKey> hotKeys(Map<KeyOfSlot, Double> keys, SlotLoads slots) {
         List<Map.Entry<KeyOfSlot, Double>> ordered = new ArrayList<>(keys.entrySet());
         ordered.removeIf(each -> each.getValue() <= 0);
         ordered.sort(Map.Entry.<KeyOfSlot, Double>comparingByValue()
@@ -139,10 +117,7 @@ public record ShardFigures(
                 .map(each -> new HotKey(
                         each.getKey().slot(),
                         each.getKey().key(),
-                        Math.min(
-                                1,
-                                each.getValue()
-                                        / slots.getOrDefault(each.getKey().slot(), 1.0))))
+                        Math.min(1, each.getValue() / slots.of(each.getKey().slot()))))
                 .toList();
     }
 }

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jgroups.Address;
 import org.jgroups.Event;
@@ -50,6 +51,7 @@ final class ChannelStack {
      * Builds the stack; nothing is opened yet.
      *
      * @param refuses whether a seed is known to be down, or is this node itself: no answer is waited for
+     * @param viewIsComplete whether every node that is reachable is in the view
      */
     static JChannel create(
             ChannelConfig config,
@@ -57,6 +59,7 @@ final class ChannelStack {
             InetAddress bindAddress,
             List<PhysicalAddress> seeds,
             Predicate<PhysicalAddress> refuses,
+            BooleanSupplier viewIsComplete,
             NodeThreads threads)
             throws Exception {
         ChannelConfig.Timeouts timeouts = config.timeouts();
@@ -77,7 +80,7 @@ final class ChannelStack {
         tcp.setLogicalAddrCacheExpiration(10_000).setLogicalAddrCacheReaperInterval(10_000);
 
         Seeds discovery = new Seeds(seeds, refuses);
-        MERGE3 merge = new MERGE3()
+        MERGE3 merge = new LazyMerge(viewIsComplete)
                 .setMinInterval(timeouts.mergeMinMillis())
                 .setMaxInterval(timeouts.mergeMaxMillis())
                 .setCheckInterval(timeouts.mergeMaxMillis() + timeouts.mergeMaxMillis() / 2);

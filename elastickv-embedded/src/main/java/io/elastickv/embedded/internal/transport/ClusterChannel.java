@@ -96,7 +96,7 @@ public final class ClusterChannel implements AutoCloseable {
             JChannel created = null;
             try {
                 InetAddress bind = InetAddress.getByName(config.bindAddress().host());
-                created = ChannelStack.create(config, tcp, bind, seeds, links::refuses, threads);
+                created = ChannelStack.create(config, tcp, bind, seeds, links::refuses, views::isComplete, threads);
                 created.setReceiver(views);
                 channel = created;
                 // Listens from here on; frames may arrive before connect() returns.

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.transport;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import org.jgroups.Address;
 import org.jgroups.Receiver;
@@ -32,6 +33,16 @@ final class ViewTracker implements Receiver {
 
     Set<String> names() {
         return view;
+    }
+
+    /** Whether every node that is reachable is in the view. */
+    boolean isComplete() {
+        for (Map.Entry<String, Link> peer : links.names()) {
+            if (peer.getValue().reachable && !view.contains(peer.getKey())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     @Override

@@ -83,7 +83,7 @@ final class LocalReplicasTest {
                 List.of(MemberId.of(SELF, ReplicaKey.initial(directory.nodeId()).text())));
         NodeConfig config = NodeConfigs.of(SELF, path, StorageEngine.HEAP);
         log = NodeLog.open(NodeLogOptions.of(directory.wal(), SELF));
-        threads = new NodeThreads(SELF);
+        threads = new NodeThreads(SELF, () -> false);
         ClusterChannel channel = new ClusterChannel(
                 ChannelConfig.builder("elastickv", SELF, config.address(), 1).build(), new Deaf());
         loop = new EventLoop("loop", log, config.wallMillis(), new NoNetwork());

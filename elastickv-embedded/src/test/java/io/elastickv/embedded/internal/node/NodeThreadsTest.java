@@ -33,7 +33,7 @@ class NodeThreadsTest {
     private Path directory;
 
     private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
-    private final NodeThreads threads = new NodeThreads("n1");
+    private final NodeThreads threads = new NodeThreads("n1", () -> false);
 
     @BeforeEach
     void listen() {

@@ -41,6 +41,25 @@ public final class SlotLoads {
         return new SlotLoads(slots.clone(), loads.clone());
     }
 
+    /** The sums of both, slot by slot; without the slots that have no load. */
+    public SlotLoads plus(SlotLoads other) {
+        int[] sumSlots = new int[slots.length + other.slots.length];
+        double[] sums = new double[sumSlots.length];
+        int count = 0;
+        int mine = 0;
+        int theirs = 0;
+        while (mine < slots.length || theirs < other.slots.length) {
+            int mySlot = mine < slots.length ? slots[mine] : Integer.MAX_VALUE;
+            int theirSlot = theirs < other.slots.length ? other.slots[theirs] : Integer.MAX_VALUE;
+            double sum = (mySlot <= theirSlot ? loads[mine++] : 0) + (theirSlot <= mySlot ? other.loads[theirs++] : 0);
+            if (sum > 0) {
+                sumSlots[count] = Math.min(mySlot, theirSlot);
+                sums[count++] = sum;
+            }
+        }
+        return new SlotLoads(Arrays.copyOf(sumSlots, count), Arrays.copyOf(sums, count));
+    }
+
     /** The load of a slot. */
     public double of(int slot) {
         int at = Arrays.binarySearch(slots, slot);
