@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -87,8 +86,7 @@ public final class EventLoop implements Executor, AutoCloseable {
     /** Whether this iteration has left a batch at the log. */
     private boolean submitted;
 
-    private final GatherDelay gatherDelay;
-    private long gatheredNanos;
+    private final Starvation starvation;
 
     /** The time that was spent waiting for work or for the disk. */
     private volatile long waitedNanos;
@@ -115,7 +113,7 @@ public final class EventLoop implements Executor, AutoCloseable {
         this.nanos = nanos;
         this.nowNanos = nanos.getAsLong();
         this.nextTickNanos = nowNanos;
-        this.gatherDelay = new GatherDelay(nowNanos);
+        this.starvation = new Starvation(nowNanos, THREADS::getCurrentThreadCpuTime);
         this.log = log;
         this.wallMillis = wallMillis;
         this.thread = new LoopThread(this::run, name);
@@ -216,7 +214,7 @@ public final class EventLoop implements Executor, AutoCloseable {
         try {
             runGuarded(surroundings::started);
             while (true) {
-                if (iterateGuarded()) {
+                if (iterateGuarded() && !dirty.isEmpty()) {
                     continue;
                 }
                 if (stopped && mailbox.isEmpty()) {
@@ -233,23 +231,9 @@ public final class EventLoop implements Executor, AutoCloseable {
         }
     }
 
-    /** Lets more work come if there is no processor for each bit of it. */
-    private void gather() {
-        long now = nanos.getAsLong();
-        if (gatherDelay.iterates(now)) {
-            gatherDelay.measure(now, THREADS.getCurrentThreadCpuTime(), waitedNanos + gatheredNanos);
-        }
-        long delay = gatherDelay.nanos();
-        if (delay > 0 && !stopped) {
-            LockSupport.parkNanos(this, delay);
-            gatheredNanos += nanos.getAsLong() - now;
-        }
-    }
-
     /** The loop must outlive what the application does to the memory that they share: callers wait for it without a limit. */
     private boolean iterateGuarded() {
         try {
-            gather();
             return iterate();
         } catch (RuntimeException | Error e) {
             report("an iteration failed", e);
@@ -286,7 +270,8 @@ public final class EventLoop implements Executor, AutoCloseable {
             submitted = false;
             if (inLoop()) {
                 long before = nanos.getAsLong();
-                log.commitHere(); // last: the other nodes write, and the callers go on, meanwhile
+                // Last: the other nodes write, and the callers go on, meanwhile.
+                log.commitHere(starvation.isStarved(before, waitedNanos));
                 waited(before);
             } else {
                 log.commitSoon(); // somebody steps the loop, and decides when the disk is done

@@ -62,7 +62,8 @@ public final class WireLoop implements AutoCloseable {
     /** Waits until something has come, {@link #wakeup} is called, or the time is over. */
     public void await(long nanos) {
         try {
-            selected = selector.select(Math.max(1, (nanos + NANOS_PER_MILLI - 1) / NANOS_PER_MILLI)) > 0;
+            selector.select(Math.max(1, (nanos + NANOS_PER_MILLI - 1) / NANOS_PER_MILLI));
+            selected = true;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

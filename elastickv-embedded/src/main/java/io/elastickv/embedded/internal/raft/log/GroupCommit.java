@@ -97,8 +97,10 @@ final class GroupCommit {
      * Whether what is here will most likely be durable in a moment: the disk is quick, and there is no segment to be prepared
      * before or freed after it.
      */
-    boolean isQuick() {
-        return !mayFree && segments.isPrepared(recordsLength, mustSync) && pace.isQuick(nanos.getAsLong());
+    boolean isQuick(boolean starved) {
+        return !mayFree
+                && segments.isPrepared(recordsLength, mustSync)
+                && (starved ? pace.isBearable() : pace.isQuick(nanos.getAsLong()));
     }
 
     /** What the last frame took to be written and synced. */

@@ -25,9 +25,9 @@ final class LogWriter implements Runnable {
 
     /**
      * More are a sign of load, under which an event loop has better things to do than to wait for the disk. Up to here it is
-     * quicker and takes less CPU time without the writer thread, measured with one loop and as many writes under way.
+     * quicker and takes less CPU time without the writer thread, measured with one loop.
      */
-    private static final int MAX_RECORDS_HERE = 16;
+    private static final int MAX_RECORDS_HERE = 4;
 
     /** More takes longer to write than to wake a thread for it. */
     private static final long MAX_BYTES_HERE = 64 << 10;
@@ -145,13 +145,13 @@ final class LogWriter implements Runnable {
     }
 
     /** Any thread: see {@link NodeLog#commitHere}. */
-    boolean commitHere() {
+    boolean commitHere(boolean starved) {
         if (role == null || queue.isEmpty() || !role.borrow()) {
             return false; // whoever has the role looks at the queue when giving it up
         }
         boolean done = false;
         try {
-            done = commitIfQuick();
+            done = commitIfQuick(starved);
         } catch (OutOfMemoryError e) {
             LOG.trace("the writer thread waits for memory and goes on", e);
         } finally {
@@ -164,20 +164,20 @@ final class LogWriter implements Runnable {
         return done;
     }
 
-    private boolean commitIfQuick() {
+    private boolean commitIfQuick(boolean starved) {
         // Writing with the flag set would close the file, and so end the log.
         if (Thread.currentThread().isInterrupted()) {
             return false;
         }
         for (LogBatch batch = queue.relaxedPeek(); batch != null; batch = queue.relaxedPeek()) {
-            if (commit.records() + batch.size() > MAX_RECORDS_HERE
+            if ((!starved && commit.records() + batch.size() > MAX_RECORDS_HERE)
                     || commit.recordsLength() + batch.recordsLength() > MAX_BYTES_HERE) {
                 return false;
             }
             commit.add(batch);
             queue.poll(); // only now: whoever waits for it must be answered
         }
-        if (commit.isEmpty() || !commit.isQuick()) { // empty if a batch is still being put into the queue
+        if (commit.isEmpty() || !commit.isQuick(starved)) { // empty if a batch is still being put into the queue
             return false;
         }
         commit.run();

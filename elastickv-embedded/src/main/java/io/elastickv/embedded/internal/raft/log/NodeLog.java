@@ -144,10 +144,12 @@ public final class NodeLog implements AutoCloseable {
      * it, and the completions are called before this returns: for a lone write that is quicker and cheaper than to have
      * another thread do it. Otherwise the log's own thread does it, and this returns at once.
      *
+     * @param starved whether the caller is starved of processor time. It then takes on more, and bears with a slower
+     *     disk, as it would spend that time waiting for a processor otherwise
      * @return whether the calling thread did it
      */
-    public boolean commitHere() {
-        return writer.commitHere();
+    public boolean commitHere(boolean starved) {
+        return writer.commitHere(starved);
     }
 
     private void check(LogBatch batch) {

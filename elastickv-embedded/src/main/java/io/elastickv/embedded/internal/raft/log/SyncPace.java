@@ -14,6 +14,9 @@ final class SyncPace {
     /** Counts no more than that on average. From here on a frame is slow: it takes a quarter of the time between a loop's ticks. */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
+    /** A starved loop waits as long for a processor: the usual period of a quota, which also shows in what is measured here. */
+    private static final long BEARABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     /** Slow frames may take one part in so many of the time, whoever waits for them. */
     private static final int PARTS = 10;
 
@@ -56,5 +59,10 @@ final class SyncPace {
     /** Whether the next frame will most likely be durable in a moment. */
     boolean isQuick(long nowNanos) {
         return averageNanos < QUICK_NANOS && saved(nowNanos) > 0;
+    }
+
+    /** Whether a loop that is starved of processor time may wait for the next frame: unless the disk stalls. */
+    boolean isBearable() {
+        return lastNanos < BEARABLE_NANOS;
     }
 }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.BrokenBarrierException;
@@ -33,6 +34,7 @@ class CommitHereTest {
     private final AtomicLong clock = new AtomicLong();
 
     private final FaultyFiles files = new FaultyFiles();
+    private boolean starved;
 
     /** On which thread a batch was completed; fails if it was not. */
     private static final class Told implements LogBatch.Completion {
@@ -83,15 +85,15 @@ class CommitHereTest {
     }
 
     /** Submits the batch, has it written and says by whom. */
-    private static String writerOf(NodeLog log, Told told, LogBatch batch) {
+    private String writerOf(NodeLog log, Told told, LogBatch batch) {
         awaitWriterAsleep();
         log.submitQuietly(batch);
-        boolean wasHere = log.commitHere();
+        boolean wasHere = log.commitHere(starved);
         assertThat(told.thread()).isEqualTo(wasHere ? here() : WRITER);
         return told.thread();
     }
 
-    private static String writerOf(NodeLog log, LogEntry... entries) {
+    private String writerOf(NodeLog log, LogEntry... entries) {
         Told told = new Told();
         LogBatch batch = new LogBatch(told);
         for (LogEntry entry : entries) {
@@ -107,7 +109,7 @@ class CommitHereTest {
                 assertThat(writerOf(log, entry(i, 100))).isEqualTo(here());
                 assertThat(log.group(1).lastIndex()).isEqualTo(i);
             }
-            assertThat(log.commitHere()).as("nothing waits").isFalse();
+            assertThat(log.commitHere(false)).as("nothing waits").isFalse();
             assertThat(log.stats().frames()).isEqualTo(100);
         }
         try (NodeLog log = NodeLog.open(options())) {
@@ -128,6 +130,24 @@ class CommitHereTest {
             LogBatch base = new LogBatch(told).addBase(1, 50, 1);
             assertThat(writerOf(log, told, base)).as("what may free segments").isEqualTo(WRITER);
             assertThat(writerOf(log, entry(102, 1))).isEqualTo(here());
+        }
+    }
+
+    @Test
+    void aStarvedThreadWritesManyRecordsItselfUnlessTheDiskStalls() {
+        starved = true;
+        AtomicLong syncMillis = new AtomicLong(20);
+        files.beforeForce(() -> clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(syncMillis.get())));
+        try (NodeLog log = NodeLog.open(options())) {
+            LogEntry[] many = new LogEntry[100];
+            Arrays.setAll(many, i -> entry(i + 1, 1));
+            assertThat(writerOf(log, many)).isEqualTo(here());
+            for (int i = 101; i <= 110; i++) {
+                assertThat(writerOf(log, entry(i, 1))).isEqualTo(here());
+            }
+            syncMillis.set(200);
+            assertThat(writerOf(log, entry(111, 1))).as("nobody knows yet").isEqualTo(here());
+            assertThat(writerOf(log, entry(112, 1))).isEqualTo(WRITER);
         }
     }
 
@@ -180,7 +200,7 @@ class CommitHereTest {
             Told told = new Told();
             log.submitQuietly(new LogBatch(told).add(1, entry(1, 1)));
             Thread.currentThread().interrupt();
-            boolean wasHere = log.commitHere();
+            boolean wasHere = log.commitHere(false);
             assertThat(Thread.interrupted()).isTrue();
             assertThat(wasHere).isFalse();
             assertThat(told.thread()).isEqualTo(WRITER);
@@ -217,7 +237,7 @@ class CommitHereTest {
             log.submitQuietly(new LogBatch(first).add(1, entry(2, 1)));
             log.submitQuietly(new LogBatch(withoutMemoryAtFirst).add(1, entry(3, 1)));
             log.submitQuietly(new LogBatch(last).add(1, entry(4, 1)));
-            assertThat(log.commitHere()).isFalse();
+            assertThat(log.commitHere(false)).isFalse();
             assertThat(last.thread()).isEqualTo(WRITER);
             assertThat(first.thread()).as("told once, before").isEqualTo(here());
             assertThat(threads).containsExactly(here(), WRITER, WRITER);
@@ -237,12 +257,12 @@ class CommitHereTest {
             files.failAt(1, () -> new IOException("Input/output error"));
             Completions.Future future = new Completions.Future();
             log.submitQuietly(new LogBatch(future).add(1, entry(1, 1)));
-            log.commitHere();
+            log.commitHere(false);
             assertThat(future.awaitDurable()).isFalse();
             assertThat(log.isPoisoned()).isTrue();
             Completions.Future late = new Completions.Future();
             log.submitQuietly(new LogBatch(late).add(1, entry(1, 1)));
-            log.commitHere();
+            log.commitHere(false);
             assertThat(late.awaitDurable()).isFalse();
         }
     }
@@ -269,13 +289,13 @@ class CommitHereTest {
                     }
                 })
                 .add(1, entry(1, 1)));
-        assertThat(log.commitHere()).isTrue();
+        assertThat(log.commitHere(false)).isTrue();
         assertThat(behind.awaitDurable()).isTrue();
         writer.join(20_000);
         assertThat(writer.isAlive()).isFalse();
         Completions.Future late = new Completions.Future();
         log.submitQuietly(new LogBatch(late).add(1, entry(3, 1)));
-        assertThat(log.commitHere()).isFalse();
+        assertThat(log.commitHere(false)).isFalse();
         assertThat(late).isCompletedExceptionally();
         try (NodeLog again = NodeLog.open(options())) {
             assertThat(again.group(1).lastIndex()).isEqualTo(2);
@@ -322,7 +342,7 @@ class CommitHereTest {
                             } else {
                                 log.submitQuietly(batch);
                                 pause(random.nextInt(100));
-                                here.addAndGet(log.commitHere() ? 1 : 0);
+                                here.addAndGet(log.commitHere(false) ? 1 : 0);
                             }
                             assertThat(future.awaitDurable()).isTrue();
                             assertThat(log.group(group).lastIndex()).isEqualTo(round);
@@ -368,7 +388,7 @@ class CommitHereTest {
                     Completions.Future future = new Completions.Future();
                     futures.add(future);
                     log.submitQuietly(new LogBatch(future).add(1, entry(i, 1)));
-                    log.commitHere();
+                    log.commitHere(false);
                     if (i == beforeClosing) {
                         begun.countDown();
                     }
