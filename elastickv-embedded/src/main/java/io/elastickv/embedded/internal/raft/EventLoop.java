@@ -78,6 +78,7 @@ public final class EventLoop implements Executor, AutoCloseable {
     private volatile boolean stopped;
     private volatile boolean terminated;
     private long nowNanos;
+    private long nowMillis;
     private long nextTickNanos;
 
     /** Whose turn it is in a tick, during which tickers may be removed. */
@@ -181,6 +182,11 @@ public final class EventLoop implements Executor, AutoCloseable {
         return wallMillis.getAsLong();
     }
 
+    /** The wall clock, read once per iteration, after its tasks: for ticks and for groups that are processed. */
+    long nowMillis() {
+        return nowMillis;
+    }
+
     /** Adds something to be ticked. */
     public void addTicker(Ticker ticker) {
         tickers.add(ticker);
@@ -252,6 +258,7 @@ public final class EventLoop implements Executor, AutoCloseable {
             taken++;
         }
         nowNanos = nanos.getAsLong();
+        nowMillis = wallMillis();
         if (nowNanos - nextTickNanos >= 0) {
             nextTickNanos = nowNanos + TICK_NANOS;
             nextTicker = 0;

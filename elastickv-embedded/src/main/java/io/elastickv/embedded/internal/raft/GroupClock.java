@@ -1,7 +1,5 @@
 package io.elastickv.embedded.internal.raft;
 
-import java.util.function.LongSupplier;
-
 /**
  * The wall clock as a leader uses it: never behind the time that the log has seen, and running on from there. Without it,
  * a leader whose clock is behind its predecessor's would stamp the same time on everything until its clock has caught up,
@@ -14,26 +12,20 @@ final class GroupClock {
     /** One part in so many is left out while the log is ahead: lives that are hours long last minutes longer. */
     private static final long SLOWER = 16;
 
-    private final LongSupplier wallMillis;
     private long seenMillis = Long.MIN_VALUE;
     private long seenAtNanos;
     private volatile long aheadMillis;
 
-    GroupClock(LongSupplier wallMillis) {
-        this.wallMillis = wallMillis;
-    }
-
     /** The log has seen this time. */
-    void observe(long logMillis, long nowNanos) {
-        if (logMillis > millis(nowNanos)) {
+    void observe(long logMillis, long wall, long nowNanos) {
+        if (logMillis > millis(wall, nowNanos)) {
             seenMillis = logMillis;
             seenAtNanos = nowNanos;
         }
     }
 
-    /** The time in milliseconds since 1970. */
-    long millis(long nowNanos) {
-        long wall = wallMillis.getAsLong();
+    /** The time in milliseconds since 1970, if the wall clock says {@code wall}. */
+    long millis(long wall, long nowNanos) {
         if (seenMillis == Long.MIN_VALUE) {
             return wall;
         }

@@ -50,7 +50,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     private final GroupTransport transport;
     private final StateMachine stateMachine;
     private final GroupListener listener;
-    private final GroupClock clock;
+    private final GroupClock clock = new GroupClock();
     private final ProposalFreeze freeze = new ProposalFreeze();
     private final LeaderGap gap = new LeaderGap();
     private final Answers answers;
@@ -105,7 +105,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         this.transport = transport;
         this.stateMachine = stateMachine;
         this.listener = listener;
-        this.clock = new GroupClock(loop::wallMillis);
+
         this.answers = new Answers(groupId);
         this.proposals = new ProposalQueue(answers);
         this.reads = new PendingReads(answers);
@@ -225,7 +225,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
 
     /** The time that this replica stamps on commands as leader, in milliseconds since 1970. */
     public long clockMillis() {
-        return clock.millis(loop.nowNanos());
+        return clock.millis(loop.wallMillis(), loop.nowNanos());
     }
 
     /** By how many milliseconds that time is ahead of this node's clock. Thread-safe. */
@@ -379,7 +379,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             return;
         }
         guarded(() -> {
-            core.tick(nowNanos, clock.millis(nowNanos));
+            core.tick(nowNanos, clock.millis(loop.nowMillis(), nowNanos));
             if (checkpoints.retryDue(nowNanos)) {
                 core.snapshotFailed();
             }
@@ -408,7 +408,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             return;
         }
         try {
-            core.tick(loop.nowNanos(), clockMillis());
+            core.tick(loop.nowNanos(), clock.millis(loop.nowMillis(), loop.nowNanos()));
             gap.observe(core, loop.nowNanos());
             if (!freeze.holds(loop.nowNanos()) && !gap.holdsProposals(core, loop.nowNanos())) {
                 proposals.submit(core);
@@ -435,7 +435,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             if (applying.some()) {
                 loop.markDirty(this);
             }
-            clock.observe(stateMachine.timeMillis(), loop.nowNanos());
+            clock.observe(stateMachine.timeMillis(), loop.nowMillis(), loop.nowNanos());
             reads.serve(applying.index());
             freeze.settle(loop.nowNanos(), core.lastIndex(), applying.index(), core.term());
             hintReachable();
@@ -468,9 +468,11 @@ public final class ReplicaGroup implements EventLoop.Ticker {
                 transport.send(outbound.to(), groupId, outbound.message());
             }
         }
-        effects.readsReady().forEach(reads::ready);
-        effects.readsFailed().forEach(read -> reads.failed(read, nodeOf(read.leaderHint())));
-        effects.logReads().forEach(this::readForPeer);
+        if (effects.concernsReads()) {
+            effects.readsReady().forEach(reads::ready);
+            effects.readsFailed().forEach(read -> reads.failed(read, nodeOf(read.leaderHint())));
+            effects.logReads().forEach(this::readForPeer);
+        }
         FetchSnapshot fetch = effects.fetchSnapshot();
         if (fetch != null) {
             checkpoints.fetch(fetch);

@@ -9,20 +9,20 @@ import org.junit.jupiter.api.Test;
 class GroupClockTest {
 
     private final AtomicLong wall = new AtomicLong(1_000);
-    private final GroupClock clock = new GroupClock(wall::get);
+    private final GroupClock clock = new GroupClock();
 
     @Test
     void isTheWallClockWhereTheLogIsNotAhead() {
-        clock.observe(900, 0);
-        assertThat(clock.millis(0)).isEqualTo(1_000);
+        clock.observe(900, wall.get(), 0);
+        assertThat(clock.millis(wall.get(), 0)).isEqualTo(1_000);
         assertThat(clock.aheadMillis()).isZero();
     }
 
     @Test
     void runsOnFromTheLogsTimeWhereTheWallClockIsBehind() {
-        clock.observe(5_000, 0);
-        assertThat(clock.millis(0)).isEqualTo(5_000);
-        assertThat(clock.millis(160_000_000)).isEqualTo(5_150);
+        clock.observe(5_000, wall.get(), 0);
+        assertThat(clock.millis(wall.get(), 0)).isEqualTo(5_000);
+        assertThat(clock.millis(wall.get(), 160_000_000)).isEqualTo(5_150);
         assertThat(clock.aheadMillis()).isEqualTo(4_150);
     }
 
@@ -30,15 +30,15 @@ class GroupClockTest {
     @Test
     void returnsToTheWallClockThoughThatNeverCatchesUpByItself() {
         long hour = 3_600_000;
-        clock.observe(wall.get() + hour, 0);
-        long before = clock.millis(0);
+        clock.observe(wall.get() + hour, wall.get(), 0);
+        long before = clock.millis(wall.get(), 0);
         long seconds = 0;
         while (clock.aheadMillis() > 0) {
             seconds++;
             wall.addAndGet(1_000);
-            long millis = clock.millis(seconds * 1_000_000_000);
+            long millis = clock.millis(wall.get(), seconds * 1_000_000_000);
             assertThat(millis).isGreaterThan(before);
-            clock.observe(millis, seconds * 1_000_000_000);
+            clock.observe(millis, wall.get(), seconds * 1_000_000_000);
             before = millis;
         }
         assertThat(Duration.ofSeconds(seconds)).isBetween(Duration.ofHours(16), Duration.ofMinutes(16 * 60 + 5));
@@ -46,9 +46,9 @@ class GroupClockTest {
 
     @Test
     void returnsToTheWallClockOnceThatHasCaughtUp() {
-        clock.observe(5_000, 0);
+        clock.observe(5_000, wall.get(), 0);
         wall.set(6_000);
-        assertThat(clock.millis(500_000_000)).isEqualTo(6_000);
+        assertThat(clock.millis(wall.get(), 500_000_000)).isEqualTo(6_000);
         assertThat(clock.aheadMillis()).isZero();
     }
 }

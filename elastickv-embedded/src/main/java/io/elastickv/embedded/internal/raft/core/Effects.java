@@ -108,6 +108,11 @@ public final class Effects {
         return commitIndex;
     }
 
+    /** Whether there is anything in {@link #readsReady()}, {@link #readsFailed()} or {@link #logReads()}. */
+    public boolean concernsReads() {
+        return !readsReady.isEmpty() || !readsFailed.isEmpty() || !logReads.isEmpty();
+    }
+
     /** Reads that got their read point. */
     public List<ReadReady> readsReady() {
         return readsReadyView;
@@ -199,13 +204,7 @@ public final class Effects {
     }
 
     boolean isEmpty() {
-        return persist == null
-                && appends.isEmpty()
-                && messages.isEmpty()
-                && readsReady.isEmpty()
-                && readsFailed.isEmpty()
-                && logReads.isEmpty()
-                && fetchSnapshot == null;
+        return persist == null && appends.isEmpty() && messages.isEmpty() && !concernsReads() && fetchSnapshot == null;
     }
 
     void conclude(long newCommitIndex, boolean changed, Role newRole, long newTerm, @Nullable String newLeader) {

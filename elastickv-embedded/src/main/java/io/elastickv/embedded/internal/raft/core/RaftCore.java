@@ -41,6 +41,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftCore {
 
+    /** Stay in memory beyond need: a new leader finds there what its followers lack. */
+    static final int SPARE_ENTRIES = 256;
+
     private final CoreState s;
     private final Follower follower;
     private final Leader leader;
@@ -511,7 +514,12 @@ public final class RaftCore {
         if (index > s.commitIndex) {
             throw s.broken("applied index " + index + " is beyond commit index " + s.commitIndex);
         }
-        s.appliedIndex = Math.max(s.appliedIndex, index);
+        if (index > s.appliedIndex) {
+            s.appliedIndex = index;
+            // Entries that stay for longer are copied by every collection of the young generation.
+            long unneeded = s.election.isLeader() ? Math.min(index, s.replication.replicatedIndex()) : index;
+            s.log.evictUpTo(unneeded - SPARE_ENTRIES);
+        }
     }
 
     /**

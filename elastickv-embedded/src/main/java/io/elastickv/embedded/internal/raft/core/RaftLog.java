@@ -230,6 +230,13 @@ final class RaftLog {
         }
     }
 
+    /** Drops the entries up to {@code index}, which is committed, from memory, as far as they are durable. */
+    void evictUpTo(long index) {
+        long last = Math.min(index, durableIndex);
+        dropCached(cacheFirst, last);
+        cacheFirst = Math.max(cacheFirst, last + 1);
+    }
+
     long cachedBytes() {
         return cachedBytes;
     }

@@ -151,6 +151,17 @@ final class Replication {
         return active >= members.quorum();
     }
 
+    /** Up to where every follower that can be reached has the log. */
+    long replicatedIndex() {
+        long index = Long.MAX_VALUE;
+        for (Progress peer : peers) {
+            if (peer.ordinal != members.self() && peer.reachable) {
+                index = Math.min(index, peer.matchIndex);
+            }
+        }
+        return index;
+    }
+
     /** Heartbeats begin again. */
     void awaitContact(long nowNanos) {
         awaitedNanos = nowNanos;

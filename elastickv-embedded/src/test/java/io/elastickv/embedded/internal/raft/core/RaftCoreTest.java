@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -392,5 +393,27 @@ class RaftCoreTest {
 
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void appliedEntriesLeaveTheMemoryOnceEveryFollowerHasThem() {
+        ScriptedCluster three = new ScriptedCluster(3);
+        three.elect("n1");
+        RaftCore leader = three.core("n1");
+        three.holdWrites("n3");
+        three.propose("n1", Collections.nCopies(1_000, "a").toArray(String[]::new));
+        three.settle();
+        leader.applied(999);
+        assertThat(leader.committedEntries(2, 1, 100))
+                .as("n3 may need it again")
+                .hasSize(1);
+
+        three.releaseWrites("n3");
+        three.settle();
+        leader.applied(1_000);
+        assertThat(leader.committedEntries(1_000 - RaftCore.SPARE_ENTRIES, 1, 100))
+                .isEmpty();
+        assertThat(leader.committedEntries(1_001 - RaftCore.SPARE_ENTRIES, 1, 100))
+                .hasSize(1);
     }
 }
