@@ -65,11 +65,11 @@ final class ElasticCommand implements Callable<Integer> {
     @Option(
             names = "--spread-load",
             paramLabel = "WHEN",
-            defaultValue = "when-processors-short",
-            description = "hot-shard, hot-key: what makes nodes spread load. when-processors-short: one has no "
+            defaultValue = "when-saturated",
+            description = "hot-shard, hot-key: what makes nodes spread load. when-saturated: one has no "
                     + "processors left while another has, so usually nothing on nodes that share few; when-uneven: the "
                     + "load alone, to measure there what is done and how soon. Default: ${DEFAULT-VALUE}")
-    private LoadSpreading spreading = LoadSpreading.WHEN_PROCESSORS_SHORT;
+    private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
 
     @Option(
             names = "--seconds",

@@ -27,8 +27,8 @@ public final class ElasticNodeMain {
                 .dataDirectory(Path.of(settings.getOrDefault("directory", "")))
                 .shards(Integer.parseInt(settings.getOrDefault("shards", "8")))
                 .eventLoops(1)
-                .spreadLoad(LoadSpreading.valueOf(
-                        settings.getOrDefault("spreadLoad", LoadSpreading.WHEN_PROCESSORS_SHORT.name())))
+                .spreadLoad(
+                        LoadSpreading.valueOf(settings.getOrDefault("spreadLoad", LoadSpreading.WHEN_SATURATED.name())))
                 .replaceDeadNodesAfter(
                         Duration.ofMillis(Long.parseLong(settings.getOrDefault("replaceAfterMillis", "300000"))));
         String join = settings.get("join");

@@ -64,7 +64,7 @@ public final class Elastickv {
     private CheckpointPolicy checkpoints = CheckpointPolicy.DEFAULT;
     private long snapshotBytesPerSecond = NodeConfig.DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
     private Duration replaceAfter = Duration.ofMillis(PlanSettings.DEFAULT.graceMillis());
-    private LoadSpreading spreading = LoadSpreading.WHEN_PROCESSORS_SHORT;
+    private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
     private NodeConfig.Driving driving = NodeConfig.Driving.DEFAULT;
     private NodeConfig.@Nullable Scaling scaling;
     private LinkFilter linkFilter = LinkFilter.OPEN;
@@ -272,7 +272,7 @@ public final class Elastickv {
 
     /**
      * When load is spread over the nodes. The same on all nodes, as the one that leads the catalog decides for all. Default:
-     * {@link LoadSpreading#WHEN_PROCESSORS_SHORT}.
+     * {@link LoadSpreading#WHEN_SATURATED}.
      */
     public Elastickv spreadLoad(LoadSpreading when) {
         this.spreading = Objects.requireNonNull(when, "spreadLoad");

@@ -5,11 +5,11 @@ package io.elastickv.embedded;
  * all, as fewer operations share each write to the log and each message, so it pays only where a node can do no more.
  */
 public enum LoadSpreading {
-    /** A node is short of processors while another one has some to spare. The default. */
-    WHEN_PROCESSORS_SHORT,
+    /** A node is short of processors, disk or network bandwidth while another one has some to spare. The default. */
+    WHEN_SATURATED,
     /**
-     * Nodes carry unequal load, however much of their processors is in use: for clusters whose limit is the disk or the network,
-     * and for demonstrations on one machine, where nodes share their processors.
+     * Nodes carry unequal load, however much of their capacity is in use: to spread load before any is saturated, and
+     * for demonstrations on one machine, where nodes share their processors.
      */
     WHEN_UNEVEN
 }

@@ -30,8 +30,8 @@ final class HotShardIT {
 
     private static boolean isLeftForItsProcessors(ClusterView view) {
         return view.plan(TIMEOUT).notDone().stream()
-                .anyMatch(not -> not.reason().contains("of its processors are in use")
-                        || not.reason().contains("no other node has processors left"));
+                .anyMatch(not -> not.reason().contains("of its capacity is in use")
+                        || not.reason().contains("no other node has capacity left"));
     }
 
     /** Puts one after the other until {@code until} says something of the cluster. */

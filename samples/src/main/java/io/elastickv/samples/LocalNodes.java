@@ -30,7 +30,7 @@ final class LocalNodes implements AutoCloseable {
     private final Map<String, ElastickvNode> nodes = new ConcurrentSkipListMap<>();
     private final Map<String, Integer> ports = new ConcurrentHashMap<>();
     private int made;
-    private LoadSpreading spreading = LoadSpreading.WHEN_PROCESSORS_SHORT;
+    private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
     private @Nullable ScalingPolicy policy;
     private @Nullable NodeProvisioner provisioner;
 

@@ -138,7 +138,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
                 channel,
                 router,
                 shards,
-                loops,
+                log == null ? () -> Double.NaN : Utilization.of(loops, log, channel),
                 peers,
                 membership,
                 control,

@@ -112,7 +112,7 @@ public record NodeConfig(
         return driving.settings()
                 .with(
                         switch (spreading) {
-                            case WHEN_PROCESSORS_SHORT -> planning;
+                            case WHEN_SATURATED -> planning;
                             case WHEN_UNEVEN -> planning.with(planning.balance().whateverIsInUse());
                         });
     }

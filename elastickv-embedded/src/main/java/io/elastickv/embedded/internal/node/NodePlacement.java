@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.transport.ClusterChannel;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,7 +56,7 @@ final class NodePlacement implements AutoCloseable {
             ClusterChannel channel,
             Router router,
             Map<Integer, ShardHost> shards,
-            NodeLoops loops,
+            DoubleSupplier utilization,
             Peers peers,
             Membership membership,
             ControlProtocol control,
@@ -72,11 +73,7 @@ final class NodePlacement implements AutoCloseable {
         LoadReporter reporter = directory == null
                 ? null
                 : new LoadReporter(
-                        self,
-                        () -> Reports.metered(shards),
-                        directory::freeBytes,
-                        new ProcessorUse(loops::waitedNanos, Processors::inUse, System::nanoTime),
-                        System::nanoTime);
+                        self, () -> Reports.metered(shards), directory::freeBytes, utilization, System::nanoTime);
         this.reports = new Reports(self, router, channel.rpc(), clock, reporter, new LoadBook());
         this.catalog = new CatalogMirror(self, channel.rpc(), threads::control);
         catalog.onChange((before, after) -> {

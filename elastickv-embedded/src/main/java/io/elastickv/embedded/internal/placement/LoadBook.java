@@ -97,7 +97,7 @@ public final class LoadBook {
         }
         coldSince.keySet().retainAll(loads.keySet());
         Map<String, Double> use = new HashMap<>();
-        byNode.forEach((node, heard) -> use.put(node, heard.report.processorUse()));
+        byNode.forEach((node, heard) -> use.put(node, heard.report.utilization()));
         return new Loads(loads, use);
     }
 

@@ -9,10 +9,10 @@ import java.util.List;
  * @param node the node's name
  * @param wallMillis the node's clock when it was made
  * @param freeBytes how much its disk has room for; {@link Long#MAX_VALUE} if unknown
- * @param processorUse which part of its processors is in use, from 0 to 1; NaN if unknown
+ * @param utilization which part of its capacity is in use, from 0 to 1; NaN if unknown
  * @param replicas its replicas
  */
-public record LoadReport(String node, long wallMillis, long freeBytes, double processorUse, List<Replica> replicas) {
+public record LoadReport(String node, long wallMillis, long freeBytes, double utilization, List<Replica> replicas) {
 
     /** Copies the list. */
     public LoadReport {

@@ -15,14 +15,14 @@ import java.util.List;
  * its node is busy: 50 KB for one that has load on 10,000 slots.
  *
  * <p>Version 1 reads two bits of a replica's flags, and nothing behind the last replica. The other six bits say how much of the
- * node's processors is in use, of each replica the same: so nodes that know nothing of it read what they always did.
+ * node's capacity is in use, of each replica the same: so nodes that know nothing of it read what they always did.
  */
 public final class LoadReportCodec {
 
     private static final int VERSION = 1;
     private static final int LEADS = 1;
     private static final int CAUGHT_UP = 2;
-    /** Where in the flags the use of the processors is: 0 if unknown, otherwise 1 and how many of {@link #USE_STEPS} it is. */
+    /** Where in the flags the use of the capacity is: 0 if unknown, otherwise 1 and how many of {@link #USE_STEPS} it is. */
     private static final int USE_SHIFT = 2;
 
     private static final int USE_STEPS = 62;
@@ -42,7 +42,7 @@ public final class LoadReportCodec {
         out.varint(report.wallMillis());
         out.varint(report.freeBytes());
         out.varint(report.replicas().size());
-        int use = encodeUse(report.processorUse()) << USE_SHIFT;
+        int use = encodeUse(report.utilization()) << USE_SHIFT;
         for (LoadReport.Replica replica : report.replicas()) {
             out.varint(replica.shard());
             out.write((replica.leads() ? LEADS : 0) | (replica.caughtUp() ? CAUGHT_UP : 0) | use);

@@ -26,7 +26,7 @@ public final class LoadReporter {
     private final String node;
     private final Supplier<List<Metered>> replicas;
     private final LongSupplier freeBytes;
-    private final DoubleSupplier processorUse;
+    private final DoubleSupplier utilization;
     private final LongSupplier nanoClock;
 
     /**
@@ -35,19 +35,19 @@ public final class LoadReporter {
      * @param node its name
      * @param replicas asked for each report
      * @param freeBytes how much the node's disk has room for; asked for each report
-     * @param processorUse which part of the node's processors is in use, NaN if unknown; asked for each report
+     * @param utilization which part of the node's capacity is in use, NaN if unknown; asked for each report
      * @param nanoClock the monotonic time
      */
     public LoadReporter(
             String node,
             Supplier<List<Metered>> replicas,
             LongSupplier freeBytes,
-            DoubleSupplier processorUse,
+            DoubleSupplier utilization,
             LongSupplier nanoClock) {
         this.node = node;
         this.replicas = replicas;
         this.freeBytes = freeBytes;
-        this.processorUse = processorUse;
+        this.utilization = utilization;
         this.nanoClock = nanoClock;
     }
 
@@ -62,7 +62,7 @@ public final class LoadReporter {
                 node,
                 nowMillis,
                 freeBytes.getAsLong(),
-                processorUse.getAsDouble(),
+                utilization.getAsDouble(),
                 replicas.get().stream()
                         .map(replica -> new LoadReport.Replica(
                                 replica.shard(),

@@ -256,6 +256,11 @@ public final class ClusterChannel implements AutoCloseable {
         return stats.snapshot();
     }
 
+    /** For how long the network has been the limit since the start, in nanoseconds. */
+    public long saturatedNanos() {
+        return monitor.saturatedNanos();
+    }
+
     /** Bytes that wait for a peer. */
     public long outboxBytes(String peer) {
         Link link = links.named(peer);

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +27,9 @@ final class LinkMonitor {
 
     private static final long FORGET_AFTER_NANOS = 60_000_000_000L;
 
+    /** More than a loop makes for a peer in an iteration: it waits because the network does not take it. */
+    private static final long BACKLOG_BYTES = 256 << 10;
+
     private final LinkContext context;
     private final LinkTable links;
     private final ClusterListener listener;
@@ -41,6 +45,7 @@ final class LinkMonitor {
     private volatile boolean stopped;
     private long lastTickNanos;
     private long lastPingNanos;
+    private final AtomicLong saturatedNanos = new AtomicLong();
 
     /** What the listener was told last of one name. */
     private static final class Peer {
@@ -130,7 +135,24 @@ final class LinkMonitor {
         }
     }
 
+    /** For how long there has been a backlog for some peer that can be reached, by samples. Any thread. */
+    long saturatedNanos() {
+        return saturatedNanos.get();
+    }
+
+    private boolean hasBacklog() {
+        for (Link link : links.all()) {
+            if (link.reachable && link.outbox.waitingBytes() >= BACKLOG_BYTES) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     private void tick(long now) {
+        if (hasBacklog()) {
+            saturatedNanos.addAndGet(now - lastTickNanos);
+        }
         long late = now - lastTickNanos - 2 * pingNanos;
         lastTickNanos = now;
         // From here on a call whose deadline comes before the next regular round wakes this thread: see watch().

@@ -39,7 +39,7 @@ final class NodeConfigs {
                 CheckpointPolicy.DEFAULT,
                 NodeConfig.DEFAULT_SNAPSHOT_BYTES_PER_SECOND,
                 1_000,
-                LoadSpreading.WHEN_PROCESSORS_SHORT,
+                LoadSpreading.WHEN_SATURATED,
                 NodeConfig.Driving.OFF,
                 null,
                 LinkFilter.OPEN,

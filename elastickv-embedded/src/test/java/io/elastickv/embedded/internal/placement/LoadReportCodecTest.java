@@ -48,15 +48,15 @@ final class LoadReportCodecTest {
     void theUseOfTheProcessorsIsReadBackToAHundredth() {
         for (double use = 0; use <= 1; use += 0.01) {
             assertThat(LoadReportCodec.decode(LoadReportCodec.encode(using(use)))
-                            .processorUse())
+                            .utilization())
                     .isCloseTo(use, within(0.01));
         }
-        assertThat(LoadReportCodec.decode(LoadReportCodec.encode(using(1.5))).processorUse())
+        assertThat(LoadReportCodec.decode(LoadReportCodec.encode(using(1.5))).utilization())
                 .isEqualTo(1);
-        assertThat(LoadReportCodec.decode(LoadReportCodec.encode(report)).processorUse())
+        assertThat(LoadReportCodec.decode(LoadReportCodec.encode(report)).utilization())
                 .isNaN();
         assertThat(LoadReportCodec.decode(LoadReportCodec.encode(report("empty", 1)))
-                        .processorUse())
+                        .utilization())
                 .isNaN();
     }
 
@@ -77,8 +77,8 @@ final class LoadReportCodecTest {
         assertThat(changed).containsExactly(18, 65);
     }
 
-    private LoadReport using(double processorUse) {
-        return new LoadReport(report.node(), report.wallMillis(), report.freeBytes(), processorUse, report.replicas());
+    private LoadReport using(double utilization) {
+        return new LoadReport(report.node(), report.wallMillis(), report.freeBytes(), utilization, report.replicas());
     }
 
     @Test

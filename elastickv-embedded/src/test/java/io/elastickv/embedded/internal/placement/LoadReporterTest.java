@@ -47,7 +47,7 @@ final class LoadReporterTest {
 
             assertThat(report.node()).isEqualTo("n1");
             assertThat(report.freeBytes()).isEqualTo(1L << 30);
-            assertThat(report.processorUse()).isEqualTo(0.25);
+            assertThat(report.utilization()).isEqualTo(0.25);
             LoadReport.Replica replica = report.replicas().get(0);
             assertThat(replica.entries()).isEqualTo(1);
             MeterReading reading = replica.reading();

@@ -85,6 +85,29 @@ final class WireTest {
     }
 
     @Test
+    void onlyABacklogCountsAsSaturation() throws Exception {
+        startTwo(true);
+        awaitWires();
+        ClusterChannel sender = nodes.get(0).channel;
+        nodes.get(0).call("n2", ECHO, new byte[1_000]);
+        assertThat(sender.saturatedNanos()).isZero();
+
+        // Large items are read by a thread of their own: the peer still answers pings while that one stands.
+        CompletableFuture<Void> reading = new CompletableFuture<>();
+        nodes.get(1).hook = (from, group, payload) -> reading.join();
+        try {
+            EncodedMessage large = EncodedMessage.of(new byte[1 << 20]);
+            for (int i = 0; i < 60; i++) {
+                sender.sendGroup("n2", i, large);
+            }
+            sender.flush();
+            await().atMost(PATIENCE).until(() -> sender.saturatedNanos() > 300_000_000L);
+        } finally {
+            reading.complete(null);
+        }
+    }
+
+    @Test
     void aPeerOfTheFirstReleaseIsSpokenToOverTheConnectionOfJGroups() throws Exception {
         startTwo(false);
         byte[] word = "word".getBytes(UTF_8);

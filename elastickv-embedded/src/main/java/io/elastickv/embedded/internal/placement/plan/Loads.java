@@ -3,10 +3,10 @@ package io.elastickv.embedded.internal.placement.plan;
 import java.util.Map;
 
 /**
- * The loads of all shards, and what they leave of the nodes' processors.
+ * The loads of all shards, and what they leave of the nodes' capacity.
  *
  * @param byShard by the shard's number; a shard that is missing has no load
- * @param useByNode by the node's name, which part of its processors is in use, from 0 to 1, or NaN if it does not say so; a node that
+ * @param useByNode by the node's name, which part of its capacity is in use, from 0 to 1, or NaN if it does not say so; a node that
  *     is missing was not heard of late, unless all are
  */
 public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNode) {
@@ -20,7 +20,7 @@ public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNo
         useByNode = Map.copyOf(useByNode);
     }
 
-    /** Of nodes that do not say how much of their processors is in use. */
+    /** Of nodes that do not say how much of their capacity is in use. */
     public Loads(Map<Integer, ShardLoad> byShard) {
         this(byShard, Map.of());
     }
@@ -35,7 +35,7 @@ public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNo
         return useByNode.isEmpty() || useByNode.containsKey(node);
     }
 
-    /** Which part of a node's processors is in use, from 0 to 1; NaN if that is unknown. */
+    /** Which part of a node's capacity is in use, from 0 to 1; NaN if that is unknown. */
     public double useOf(String node) {
         return useByNode.getOrDefault(node, Double.NaN);
     }

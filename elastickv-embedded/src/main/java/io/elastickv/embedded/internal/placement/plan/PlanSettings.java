@@ -94,7 +94,7 @@ public record PlanSettings(
      * @param gain what an operation has to take off the higher one of its two nodes
      * @param leaderStart the same as {@code start} for what nodes lead; tighter, because a transfer moves no data
      * @param leaderStop the same as {@code stop} for what nodes lead
-     * @param scarce a node with this part of its processors in use is short of them: what comes waits for its turn then for
+     * @param scarce a node with this part of its capacity in use is short of it: what comes waits for its turn then for
      *     several times as long as it takes, and soon much longer
      * @param room a node with at most this part in use can take load from one that is short. The gap keeps nodes that share a
      *     machine, and see the same of it at different moments, from relieving each other
@@ -102,7 +102,7 @@ public record PlanSettings(
     public record Balance(
             double start, double stop, double gain, double leaderStart, double leaderStop, double scarce, double room) {
 
-        /** The same, but for processors: every node is short of them, and every node has room. */
+        /** The same, but for capacity: every node is short of it, and every node has room. */
         public Balance whateverIsInUse() {
             return new Balance(start, stop, gain, leaderStart, leaderStop, 0, 1);
         }

@@ -8,7 +8,7 @@ package io.elastickv.embedded.internal.placement.plan;
  * <p>Only shards of a node that is short are split. Whole ones may then move between any nodes, as others may have to make way first:
  * the zones of a shard, for example, may leave it only nodes that have something to do already.
  *
- * <p>A node that does not say how much of its processors is in use is taken for one that is short, and for one that has room:
+ * <p>A node that does not say how much of its capacity is in use is taken for one that is short, and for one that has room:
  * then its part of the load decides alone. One that was not heard yet, as a driver that has just begun does not hear all at once, is
  * neither.
  *
@@ -88,7 +88,7 @@ final class Shortage {
     /** Why the load of a node is no reason. */
     String whyNot(int node) {
         return use[node] < scarce
-                ? "only " + Words.percent(use[node]) + " of its processors are in use"
-                : "no other node has processors left for it";
+                ? "only " + Words.percent(use[node]) + " of its capacity is in use"
+                : "no other node has capacity left for it";
     }
 }

@@ -4,7 +4,7 @@ package io.elastickv.embedded.internal.placement.plan;
  * Splits what is too hot or too large. A shard is too hot if its leader's node is overloaded and either no node at all could
  * carry it or nothing but smaller pieces could be handed on: whole shards are transferred first, by the
  * {@link LeaderBalance}, and what a transfer solves is not split. The new shard is handed at once to the replica whose node
- * has the least to do. Load alone overloads no node: it has to be short of processors (see {@link Shortage}).
+ * has the least to do. Load alone overloads no node: it has to be short of capacity (see {@link Shortage}).
  *
  * <p>Where nodes lead few shards each, whole ones cannot be spread evenly: once nothing else is left to do, a piece of one
  * makes up for the difference.
@@ -126,7 +126,7 @@ final class SplitRule {
         return true;
     }
 
-    /** Whether the node of replica {@code i} could lead a part of the shard, and has processors left for it. */
+    /** Whether the node of replica {@code i} could lead a part of the shard, and has capacity left for it. */
     private boolean couldRelieve(int shard, int i) {
         return round.couldLead(shard, i) && round.shortage.leavesRoomOn(shards.node(shard, i));
     }

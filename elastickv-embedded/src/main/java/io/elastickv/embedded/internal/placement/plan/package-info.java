@@ -31,7 +31,7 @@
  * per second. Transfers and splits follow a mean over some seconds. Moves of data, and the fine tuning of leaders, need the mean over
  * half a minute to say the same; without that, a hot spot that moves every minute drags data behind it.
  *
- * Nothing is done for the sake of load unless a node is short of processors that another one has left: spreading makes batches smaller,
+ * Nothing is done for the sake of load unless a node is short of capacity that another one has left: spreading makes batches smaller,
  * so every operation costs more ({@link io.elastickv.embedded.internal.placement.plan.Shortage}). Where no shard stands out, and where
  * nodes do not say what they use, their parts of the load decide alone.
  *

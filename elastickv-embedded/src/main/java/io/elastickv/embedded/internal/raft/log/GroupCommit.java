@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.raft.log;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,6 +18,12 @@ final class GroupCommit {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCommit.class);
 
     private static final long UNWRITTEN = -1;
+
+    /**
+     * A frame of so many bytes takes its time because of its size. A disk that syncs smaller ones without a pause is not
+     * saturated: more load would only make them larger.
+     */
+    private static final long BULK_BYTES = 256 << 10;
 
     private final NodeLog log;
     private final SegmentFiles files;
@@ -44,6 +51,7 @@ final class GroupCommit {
 
     private long lastRecords;
     private volatile NodeLogStats stats;
+    private final AtomicLong saturatedNanos = new AtomicLong();
 
     GroupCommit(
             NodeLogOptions options, NodeLog log, SegmentFiles files, SegmentWriter segments, SegmentRelease release) {
@@ -59,6 +67,11 @@ final class GroupCommit {
     /** Any thread. */
     NodeLogStats stats() {
         return stats;
+    }
+
+    /** Any thread. */
+    long saturatedNanos() {
+        return saturatedNanos.get();
     }
 
     /** What was written so far does not count. */
@@ -154,6 +167,9 @@ final class GroupCommit {
                 long first = segments.writeFrame(frame);
                 long end = nanos.getAsLong();
                 position = SparseIndex.position(segments.sequence(), first);
+                if (recordsLength >= BULK_BYTES) {
+                    saturatedNanos.addAndGet(end - start);
+                }
                 if (prepared) {
                     pace.took(end - start, end);
                 }

@@ -191,6 +191,10 @@ final class LogWriter implements Runnable {
         }
     }
 
+    long saturatedNanos() {
+        return commit.saturatedNanos();
+    }
+
     NodeLogStats stats() {
         return commit.stats();
     }

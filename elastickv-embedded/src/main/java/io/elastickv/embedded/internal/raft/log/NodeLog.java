@@ -251,6 +251,11 @@ public final class NodeLog implements AutoCloseable {
         return groupsThat(group -> group.firstSegment() == start);
     }
 
+    /** For how long the disk's bandwidth has been the limit since the opening, in nanoseconds. */
+    public long saturatedNanos() {
+        return writer.saturatedNanos();
+    }
+
     /** Counters since the opening. */
     public NodeLogStats stats() {
         return writer.stats();

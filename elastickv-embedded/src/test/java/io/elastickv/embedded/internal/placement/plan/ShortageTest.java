@@ -49,10 +49,10 @@ final class ShortageTest {
         assertThat(cluster.started).as(cluster.counts.toString()).isZero();
         assertThat(cluster.last.describe())
                 .contains("of the mean load, but only 2")
-                .contains("% of its processors are in use");
+                .contains("% of its capacity is in use");
     }
 
-    /** As where the limit is a disk or the network, and on machines that several nodes share. */
+    /** As on machines that several nodes share. */
     @Test
     void whereProcessorsAreNotAskedForTheHotShardIsSpreadUntilNodesAreEven() {
         for (double use : new double[] {0, 0.3, 1}) {
@@ -105,7 +105,7 @@ final class ShortageTest {
         cluster.nodes.keySet().forEach(node -> cluster.otherwiseUsed.put(node, 0.95));
         cluster.steps(300);
         assertThat(cluster.started).as(cluster.counts.toString()).isZero();
-        assertThat(cluster.last.describe()).contains("no other node has processors left for it");
+        assertThat(cluster.last.describe()).contains("no other node has capacity left for it");
         cluster.unheard.add("n104");
         cluster.steps(30);
         assertThat(cluster.started)

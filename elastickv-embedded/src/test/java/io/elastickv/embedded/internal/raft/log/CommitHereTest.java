@@ -152,6 +152,17 @@ class CommitHereTest {
     }
 
     @Test
+    void onlyTimeSpentOnLargeFramesCountsAsSaturation() {
+        try (NodeLog log = NodeLog.open(options())) {
+            files.beforeForce(() -> clock.addAndGet(7_000_000));
+            writerOf(log, entry(1, 10_000));
+            assertThat(log.saturatedNanos()).isZero();
+            writerOf(log, entry(2, 300_000));
+            assertThat(log.saturatedNanos()).isEqualTo(7_000_000);
+        }
+    }
+
+    @Test
     void filesArePreparedByTheLogsOwnThread() {
         AtomicInteger preparedHere = new AtomicInteger();
         try (NodeLog log = NodeLog.open(options())) {

@@ -1,16 +1,18 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.transport.ClusterChannel;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 
 /**
- * Which part of its processors a node has in use, as a mean over some seconds: the part of the time in which the busiest of its
- * event loops had work, as a shard has only one, or the part of all processors that is in use, whichever is larger. A loop that has
- * work but no processor is busy, too, whoever keeps it from one: others on the machine, or a quota. And what the application or
- * another node takes of the processors is not there for this node. Not thread-safe.
+ * Which part of its capacity a node has in use, as a mean over some seconds. The scarcest resource counts: all its
+ * processors, whoever uses them; its busiest event loop, as a shard has only one; its disk; its network. A loop that
+ * has work but no processor is busy, too. Not thread-safe.
  */
-final class ProcessorUse implements DoubleSupplier {
+final class Utilization implements DoubleSupplier {
 
     /** As long as the loads are averaged that the placement compares with it. */
     private static final double AVERAGED_NANOS = 3e9;
@@ -26,16 +28,28 @@ final class ProcessorUse implements DoubleSupplier {
     /**
      * Makes it.
      *
-     * @param waitedNanos how long each loop has waited for work so far
+     * @param waitedNanos for how long each resource has had nothing to do so far
      * @param allProcessors which part of all processors is in use, negative if unknown
      * @param nanoClock the monotonic time
      */
-    ProcessorUse(Supplier<long[]> waitedNanos, DoubleSupplier allProcessors, LongSupplier nanoClock) {
+    Utilization(Supplier<long[]> waitedNanos, DoubleSupplier allProcessors, LongSupplier nanoClock) {
         this.waitedNanos = waitedNanos;
         this.allProcessors = allProcessors;
         this.nanoClock = nanoClock;
         this.before = waitedNanos.get();
         this.beforeNanos = nanoClock.getAsLong();
+    }
+
+    /** That of a node with these parts. */
+    static Utilization of(NodeLoops loops, NodeLog log, ClusterChannel channel) {
+        Supplier<long[]> waited = () -> {
+            long now = System.nanoTime();
+            return LongStream.concat(
+                            LongStream.of(loops.waitedNanos()),
+                            LongStream.of(now - log.saturatedNanos(), now - channel.saturatedNanos()))
+                    .toArray();
+        };
+        return new Utilization(waited, Processors::inUse, System::nanoTime);
     }
 
     /** From 0 to 1; NaN before anything is known. To be asked about once a second. */

@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.within;
 import org.junit.jupiter.api.Test;
 
 /** How much of its processors a node has in use: on a clock of the test, and what the JVM says of real threads. */
-final class ProcessorUseTest {
+final class UtilizationTest {
 
     private static final long SECOND = 1_000_000_000;
 
     private final long[] waited = {5 * SECOND, 0};
     private double all;
     private long now = 7;
-    private final ProcessorUse use = new ProcessorUse(waited::clone, () -> all, () -> now);
+    private final Utilization use = new Utilization(waited::clone, () -> all, () -> now);
 
     private double after(int seconds, double first, double second) {
         double answer = Double.NaN;
