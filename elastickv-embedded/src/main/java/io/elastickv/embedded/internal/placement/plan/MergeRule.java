@@ -70,7 +70,7 @@ final class MergeRule {
                         && isCold(s)
                         && isCold(right)
                         && fits(s, right)
-                        && (haveSameReplicas(s, right) || !equalOnly)) {
+                        && (shards.haveSameReplicas(s, right) || !equalOnly)) {
                     bringTogether(s, right);
                 }
             }
@@ -95,21 +95,12 @@ final class MergeRule {
         return shards.state(one).sizeBytes() + shards.state(other).sizeBytes() <= settings.maxBytes();
     }
 
-    private boolean haveSameReplicas(int one, int other) {
-        for (int i = 0; i < shards.replicaCount(one); i++) {
-            if (!shards.isOn(other, shards.node(one, i))) {
-                return false;
-            }
-        }
-        return shards.replicaCount(one) == shards.replicaCount(other);
-    }
-
     private void bringTogether(int left, int right) {
         boolean leftIsLarger =
                 shards.state(left).sizeBytes() >= shards.state(right).sizeBytes();
         int stays = leftIsLarger ? left : right;
         int follows = leftIsLarger ? right : left;
-        if (!haveSameReplicas(left, right)) {
+        if (!shards.haveSameReplicas(left, right)) {
             follow(stays, follows);
         } else if (shards.leader[left] != shards.leader[right]) {
             followLeader(stays, follows);

@@ -28,6 +28,7 @@ public final class Planner {
         new LeaderBalance(round).apply();
         new SplitRule(round, targets, hotKeys).apply();
         ReplicaBalance.apply(round, targets);
+        new UndoSplitRule(round).apply();
         return round.toPlan();
     }
 }

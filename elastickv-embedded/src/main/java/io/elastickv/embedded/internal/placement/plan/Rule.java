@@ -12,7 +12,7 @@ public enum Rule {
     HOT_KEY(false),
     /** A shard that is too hot or too large is split. */
     SPLIT(false),
-    /** Adjacent shards that were cold for long become one. */
+    /** Adjacent shards that were cold for long, or whose split spreads nothing, become one. */
     MERGE(false),
     /** Leaders are spread by load. */
     LEADER_BALANCE(false),

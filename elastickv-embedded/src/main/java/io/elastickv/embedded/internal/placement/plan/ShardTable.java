@@ -151,4 +151,13 @@ final class ShardTable {
     int on(int node, int i) {
         return shardOfNode[firstOfNode[node] + i];
     }
+
+    boolean haveSameReplicas(int one, int other) {
+        for (int i = 0; i < replicaCount(one); i++) {
+            if (!isOn(other, node(one, i))) {
+                return false;
+            }
+        }
+        return replicaCount(one) == replicaCount(other);
+    }
 }

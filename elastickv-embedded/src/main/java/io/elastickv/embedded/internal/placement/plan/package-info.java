@@ -23,6 +23,7 @@
  *       half handed over in the same operation. Where nodes lead few shards each, a piece of one is split off and handed over once
  *       nothing else is left to do, as whole ones cannot be spread within a tenth of the mean.
  *   <li>Replicas move by load, then by count where load says nothing.
+ *   <li>When nothing else is to be done, a split is undone whose halves have had one leader and the same replicas for long.
  * </ol>
  *
  * <h2>Load</h2>

@@ -617,4 +617,41 @@ final class PlannerTest {
             assertThat(plan()).isEqualTo(expected);
         }
     }
+
+    /** Six shards with the same load on three nodes, all split so long ago, each led by the node with that letter. */
+    private void splitShards(String leaders, long agoMillis, long bytes) {
+        shards.clear();
+        for (int id = 0; id < leaders.length(); id++) {
+            ShardState plain = shard(id, "a", "b", "c");
+            String leader = leaders.substring(id, id + 1);
+            shards.set(
+                    id,
+                    new ShardState(
+                            id,
+                            1,
+                            plain.slots(),
+                            plain.replicas(),
+                            leader,
+                            leader,
+                            bytes,
+                            List.of(),
+                            ShardStamps.NONE.split(NOW - agoMillis)));
+            load(id, 500, 500);
+        }
+    }
+
+    @Test
+    void aSplitThatHasSpreadNothingForLongIsUndone() {
+        nodes("a", "b", "c");
+        long longAgo = settings.merging().coldMillis();
+        splitShards("abbcca", longAgo, MIB);
+        assertThat(operations()).as("one at a time").containsExactly(new Operation.MergeShards(1, 1, 2, 1));
+
+        splitShards("abcabc", longAgo, MIB);
+        assertThat(operations()).as("neighbours have other leaders").isEmpty();
+        splitShards("abbcca", longAgo - 1, MIB);
+        assertThat(operations()).as("too early").isEmpty();
+        splitShards("abbcca", longAgo, 100 * MIB);
+        assertThat(operations()).as("too much to move under load").isEmpty();
+    }
 }
