@@ -116,7 +116,7 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     /** Free ports, below those that the system gives to outgoing connections: one of these would take them at once. */
-    private static List<Integer> freePorts() throws IOException {
+    static List<Integer> freePorts() throws IOException {
         List<ServerSocket> held = new ArrayList<>();
         try {
             List<Integer> ports = new ArrayList<>();

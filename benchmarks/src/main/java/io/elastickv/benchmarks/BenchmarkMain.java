@@ -32,7 +32,7 @@ import picocli.CommandLine.TypeConversionException;
         usageHelpAutoWidth = true,
         subcommands = ElasticCommand.class,
         description = "Measures three nodes in this process: puts and gets by the number of outstanding operations, or "
-                + "what one of --fill, --restart, --rejoin and --checkpoint names.")
+                + "what one of --fill, --restart, --rejoin, --checkpoint and --idle names.")
 public final class BenchmarkMain implements Callable<Integer> {
 
     private static final int MAX_OUTSTANDING = 65_536;
@@ -123,6 +123,11 @@ public final class BenchmarkMain implements Callable<Integer> {
     private int checkpoint;
 
     @Option(
+            names = "--idle",
+            description = "Instead: does nothing; prints, --rounds times, what processor time that takes.")
+    private boolean idle;
+
+    @Option(
             names = "--load",
             paramLabel = "N",
             defaultValue = "64",
@@ -133,7 +138,7 @@ public final class BenchmarkMain implements Callable<Integer> {
             names = "--rounds",
             paramLabel = "N",
             defaultValue = "5",
-            description = "How often --restart restarts. Default: ${DEFAULT-VALUE}")
+            description = "How often --restart and --idle measure. Default: ${DEFAULT-VALUE}")
     private int rounds = 5;
 
     @Option(
@@ -212,12 +217,12 @@ public final class BenchmarkMain implements Callable<Integer> {
                     spec.commandLine(), "--checkpoint-bytes " + checkpointBytes + ": must be positive");
         }
         check("--rounds", rounds, 1, 1000);
-        if (IntStream.of(fill, restart, rejoin, checkpoint)
+        if (IntStream.of(fill, restart, rejoin, checkpoint, idle ? 1 : 0)
                         .filter(count -> count > 0)
                         .count()
                 > 1) {
             throw new ParameterException(
-                    spec.commandLine(), "--fill, --restart, --rejoin, --checkpoint: choose one of them");
+                    spec.commandLine(), "--fill, --restart, --rejoin, --checkpoint, --idle: choose one of them");
         }
         Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
         Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-benchmark-");
@@ -241,6 +246,10 @@ public final class BenchmarkMain implements Callable<Integer> {
     /** Returns how many operations failed. */
     private long run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
         Duration window = Duration.ofSeconds(seconds);
+        if (idle) {
+            new IdleRun(Duration.ofSeconds(warmupSeconds), window, rounds).run(settings, directory);
+            return 0;
+        }
         if (fill > 0) {
             return new FillRun(fill, valueBytes).run(settings, directory);
         }
@@ -264,7 +273,7 @@ public final class BenchmarkMain implements Callable<Integer> {
         }
     }
 
-    private static void remove(Path directory) {
+    static void remove(Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);

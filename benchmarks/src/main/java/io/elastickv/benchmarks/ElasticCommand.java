@@ -5,9 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -34,14 +32,15 @@ final class ElasticCommand implements Callable<Integer> {
         HOT_KEY,
         SCALE,
         SPLIT,
-        PAUSES
+        PAUSES,
+        SPEEDUP
     }
 
     @Parameters(
-            paramLabel = "hot-shard|hot-key|scale|split|pauses",
+            paramLabel = "hot-shard|hot-key|scale|split|pauses|speedup",
             description = "All load on one shard of five nodes; nine of ten reads on one key; three nodes become five, "
                     + "then two leave and one is killed; a large shard is split; shards are handed over, moved, split and "
-                    + "merged one at a time.")
+                    + "merged one at a time; --nodes against twice as many.")
     private Run run = Run.HOT_SHARD;
 
     @Option(names = "--load", paramLabel = "N", defaultValue = "64", description = "How many operations are under way.")
@@ -59,7 +58,7 @@ final class ElasticCommand implements Callable<Integer> {
             names = "--warm",
             paramLabel = "S",
             defaultValue = "0",
-            description = "hot-shard, pauses: how long all shards are under load before anything is measured.")
+            description = "hot-shard, pauses, speedup: how long all shards are under load before anything is measured.")
     private int warm;
 
     @Option(
@@ -67,7 +66,7 @@ final class ElasticCommand implements Callable<Integer> {
             paramLabel = "WHEN",
             defaultValue = "when-saturated",
             description = "hot-shard, hot-key: what makes nodes spread load. when-saturated: one has no "
-                    + "processors left while another has, so usually nothing on nodes that share few; when-uneven: the "
+                    + "capacity left while another has, so usually nothing without --quota; when-uneven: the "
                     + "load alone, to measure there what is done and how soon. Default: ${DEFAULT-VALUE}")
     private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
 
@@ -88,8 +87,31 @@ final class ElasticCommand implements Callable<Integer> {
             description = "Entries of the split shard.")
     private int entries = 1_000_000;
 
-    @Option(names = "--rounds", paramLabel = "N", defaultValue = "11", description = "split, pauses: how often each.")
+    @Option(
+            names = "--rounds",
+            paramLabel = "N",
+            defaultValue = "11",
+            description = "split, pauses, speedup: how often each.")
     private int rounds = 11;
+
+    @Option(
+            names = "--nodes",
+            paramLabel = "N",
+            description = "speedup: nodes of the smaller cluster. Default: ${DEFAULT-VALUE}")
+    private int nodes = 3;
+
+    @Option(
+            names = "--quota",
+            paramLabel = "PERCENT",
+            description =
+                    "hot-shard, speedup: each node has so much of a processor once it is warm. Needs Linux and root.")
+    private int quotaPercent;
+
+    @Option(
+            names = "--quota-period",
+            paramLabel = "MS",
+            description = "How often the quota is renewed. Default: ${DEFAULT-VALUE}")
+    private int quotaMillis = 10;
 
     @Option(names = "--data", paramLabel = "DIR", description = "Where files are written, in a new directory.")
     private @Nullable Path data;
@@ -102,28 +124,36 @@ final class ElasticCommand implements Callable<Integer> {
         if (warm < 0) {
             throw new ParameterException(spec.commandLine(), "--warm " + warm + ": must not be negative");
         }
+        if (nodes < 1 || rounds < 1) {
+            throw new ParameterException(spec.commandLine(), "--nodes and --rounds must be positive");
+        }
+        if (quotaPercent != 0 && (quotaPercent < 0 || quotaPercent * quotaMillis < 100 || quotaMillis > 1_000)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--quota " + quotaPercent + " --quota-period " + quotaMillis
+                            + ": Linux takes periods up to 1000 ms, of which the quota is 1 ms at least");
+        }
         Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
         Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-elastic-");
         System.out.printf(
                 "JDK %s, %d processors, machine load %.2f at the start%n",
                 Runtime.version(), Runtime.getRuntime().availableProcessors(), ProcessUsage.machineLoad());
         Duration window = Duration.ofSeconds(seconds);
-        try {
+        try (CpuQuota quota = new CpuQuota(quotaPercent, quotaMillis)) {
             long failed = switch (run) {
                 case HOT_SHARD ->
-                    new HotShardRun(spreading, load, rate, Duration.ofSeconds(warm), window, most).run(directory);
+                    new HotShardRun(spreading, quota, load, rate, Duration.ofSeconds(warm), window, most)
+                            .run(directory);
                 case HOT_KEY -> new HotKeyRun(spreading, load, window, most).run(directory);
+                case SPEEDUP ->
+                    new SpeedupRun(nodes, load, quota, Duration.ofSeconds(warm), window, rounds).run(directory);
                 case SCALE -> new ScaleRun(load, window).run(directory);
                 case SPLIT -> new SplitRun(entries, rate, rounds, window).run(directory);
                 case PAUSES -> new PauseRun(load, rate, Duration.ofSeconds(warm), rounds).run(directory);
             };
             return failed == 0 ? 0 : 1;
         } finally {
-            try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.deleteIfExists(file);
-                }
-            }
+            BenchmarkMain.remove(directory);
         }
     }
 }

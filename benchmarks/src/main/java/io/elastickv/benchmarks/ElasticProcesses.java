@@ -138,6 +138,11 @@ final class ElasticProcesses implements AutoCloseable {
         return List.copyOf(running.keySet());
     }
 
+    /** The processes of the nodes that run. */
+    List<Long> pids() {
+        return running.values().stream().map(member -> member.process.pid()).toList();
+    }
+
     /** Ends a node in good order. */
     void close(String name) {
         Member member = running.remove(name);

@@ -23,6 +23,7 @@ final class HotShardRun {
     private static final Duration SETTLING = Duration.ofSeconds(30);
 
     private final LoadSpreading spreading;
+    private final CpuQuota quota;
     private final int outstanding;
     private final Duration window;
     private final int mostSeconds;
@@ -31,12 +32,14 @@ final class HotShardRun {
 
     HotShardRun(
             LoadSpreading spreading,
+            CpuQuota quota,
             int outstanding,
             double mostPerSecond,
             Duration warming,
             Duration window,
             int mostSeconds) {
         this.spreading = spreading;
+        this.quota = quota;
         this.outstanding = outstanding;
         this.mostPerSecond = mostPerSecond;
         this.warming = warming;
@@ -70,6 +73,7 @@ final class HotShardRun {
             Bytes[] keys = ElasticLoad.keysIn(hot::owns, KEYS);
             ElasticLoad load = new ElasticLoad(cluster.client(), keys, choice, 50);
             long failed = load.fill();
+            quota.limit(cluster.pids());
             System.out.printf(
                     Locale.ROOT,
                     "== %s: 5 processes, replication 3, half puts, half gets, %d outstanding, all in shard %d (%d slots)%n",

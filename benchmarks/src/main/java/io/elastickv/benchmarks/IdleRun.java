@@ -1,0 +1,23 @@
+package io.elastickv.benchmarks;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Locale;
+
+/** What a cluster costs that nobody uses. */
+record IdleRun(Duration warmup, Duration window, int rounds) {
+
+    void run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
+        try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
+            Thread.sleep(warmup.toMillis());
+            for (int round = 0; round < rounds; round++) {
+                long before = ProcessUsage.cpuNanos();
+                Thread.sleep(window.toMillis());
+                double percent = 100.0 * (ProcessUsage.cpuNanos() - before) / window.toNanos();
+                System.out.printf(
+                        Locale.ROOT, "idle: %.1f %% of a processor for each node%n", percent / cluster.size());
+            }
+        }
+    }
+}
