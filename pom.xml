@@ -59,6 +59,10 @@
         <jedis.version>7.5.3</jedis.version>
         <lettuce.version>6.8.2.RELEASE</lettuce.version>
 
+        <!-- What benchmarks/peers measures beside Elastickv. -->
+        <rheakv.version>1.3.15.bugfix</rheakv.version>
+        <hazelcast.version>5.7.0</hazelcast.version>
+
         <!-- Compile-time checks. Error Prone 2.42.0 is the last release that runs on JDK 17. -->
         <errorprone.version>2.42.0</errorprone.version>
         <nullaway.version>0.14.3</nullaway.version>
@@ -579,6 +583,13 @@
                     </plugin>
                 </plugins>
             </build>
+        </profile>
+
+        <profile>
+            <id>peers</id>
+            <modules>
+                <module>benchmarks/peers</module>
+            </modules>
         </profile>
 
         <!-- Only the long tests, those tagged "soak": hours, not minutes. -->

@@ -1,0 +1,34 @@
+package io.elastickv.benchmarks;
+
+import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.Bytes;
+import io.elastickv.embedded.Durability;
+import io.elastickv.embedded.StorageEngine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Elastickv with its defaults. */
+final class ElastickvContender implements Contender {
+
+    private final List<AsyncKeyValueStore> stores;
+
+    ElastickvContender(Path directory) throws IOException {
+        BenchmarkCluster.Settings defaults =
+                new BenchmarkCluster.Settings(8, Durability.FSYNC, StorageEngine.OFF_HEAP, null, null);
+        stores = BenchmarkCluster.start(defaults, directory).stores();
+    }
+
+    @Override
+    public CompletableFuture<?> put(int node, byte[] key, byte[] value) {
+        return stores.get(node).put(Bytes.copyOf(key), Bytes.copyOf(value));
+    }
+
+    @Override
+    public CompletableFuture<byte[]> get(int node, byte[] key) {
+        return stores.get(node)
+                .get(Bytes.copyOf(key))
+                .thenApply(found -> found.orElseThrow().value().toByteArray());
+    }
+}

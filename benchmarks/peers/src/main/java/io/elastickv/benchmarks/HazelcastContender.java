@@ -1,0 +1,57 @@
+package io.elastickv.benchmarks;
+
+import com.hazelcast.config.Config;
+import com.hazelcast.config.MapConfig;
+import com.hazelcast.config.NetworkConfig;
+import com.hazelcast.core.Hazelcast;
+import com.hazelcast.core.HazelcastInstance;
+import com.hazelcast.map.IMap;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Hazelcast's IMap with two synchronous backups: neither linearizable nor durable. */
+final class HazelcastContender implements Contender {
+
+    private final List<IMap<byte[], byte[]>> maps = new ArrayList<>();
+
+    HazelcastContender(List<Integer> ports) {
+        List<HazelcastInstance> members = ports.stream()
+                .map(port -> Hazelcast.newHazelcastInstance(config(port, ports)))
+                .toList();
+        for (HazelcastInstance member : members) {
+            if (member.getCluster().getMembers().size() != ports.size()) {
+                throw new IllegalStateException("Hazelcast's members have not found one another");
+            }
+            maps.add(member.getMap("values"));
+        }
+    }
+
+    /** On loopback only: no reports to its maker, and no search for a cloud's services. */
+    private static Config config(int port, List<Integer> ports) {
+        Config config = new Config()
+                .setProperty("hazelcast.logging.type", "none")
+                .setProperty("hazelcast.phone.home.enabled", "false")
+                .setProperty("hazelcast.socket.bind.any", "false")
+                .addMapConfig(new MapConfig("values").setBackupCount(ports.size() - 1));
+        NetworkConfig network = config.getNetworkConfig().setPort(port).setPortAutoIncrement(false);
+        network.getInterfaces().setEnabled(true).addInterface("127.0.0.1");
+        network.getJoin().getAutoDetectionConfig().setEnabled(false);
+        network.getJoin().getMulticastConfig().setEnabled(false);
+        network.getJoin()
+                .getTcpIpConfig()
+                .setEnabled(true)
+                .setMembers(ports.stream().map(each -> "127.0.0.1:" + each).toList());
+        return config;
+    }
+
+    @Override
+    public CompletableFuture<?> put(int node, byte[] key, byte[] value) {
+        return maps.get(node).setAsync(key, value).toCompletableFuture();
+    }
+
+    @Override
+    public CompletableFuture<byte[]> get(int node, byte[] key) {
+        return maps.get(node).getAsync(key).toCompletableFuture();
+    }
+}

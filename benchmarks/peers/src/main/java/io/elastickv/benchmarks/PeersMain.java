@@ -1,0 +1,130 @@
+package io.elastickv.benchmarks;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Measures Elastickv beside other embeddable stores: in turns, each time in a new JVM. */
+@Command(
+        name = "elastickv-peers",
+        mixinStandardHelpOptions = true,
+        showDefaultValues = true,
+        description = "Puts and gets of 100 bytes through any of three nodes, for Elastickv and its peers.")
+public final class PeersMain implements Callable<Integer> {
+
+    enum Store {
+        ELASTICKV,
+        RHEAKV,
+        HAZELCAST
+    }
+
+    private static final List<String> JVM_OPTIONS = List.of(
+            "-Xms1g",
+            "-Xmx1g",
+            "-XX:+AlwaysPreTouch",
+            "-XX:+UseG1GC",
+            // With less, which is the default on two processors, a future starts a thread for each callback.
+            "-Djava.util.concurrent.ForkJoinPool.common.parallelism="
+                    + Math.max(2, Runtime.getRuntime().availableProcessors() - 1),
+            "--add-opens=java.base/java.lang=ALL-UNNAMED",
+            "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
+            "--add-opens=java.base/java.util=ALL-UNNAMED",
+            "--add-opens=java.base/java.nio=ALL-UNNAMED",
+            "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+            "--add-opens=java.base/jdk.internal.ref=ALL-UNNAMED",
+            "--add-opens=java.management/sun.management=ALL-UNNAMED",
+            "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED");
+
+    private record Figures(Samples perSecond, Samples cpuMicros) {}
+
+    @Option(names = "--stores", split = ",", description = "The first is compared with the others.")
+    private List<Store> stores = List.of(Store.values());
+
+    @Option(names = "--rounds", description = "How often each store is measured.")
+    private int rounds = 3;
+
+    @Option(names = "--warmup", description = "Seconds of puts before they count; gets have a fifth of it.")
+    private int warmup = 40;
+
+    @Option(names = "--seconds", description = "How long each measurement lasts.")
+    private int seconds = 5;
+
+    @Option(names = "--data", description = "Where files are written, in new directories.")
+    private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+
+    private final Map<String, Map<Store, Figures>> byLoad = new LinkedHashMap<>();
+
+    /** Exit code 0 if no operation failed, 1 if some did, 2 for a wrong command line. */
+    public static void main(String[] args) {
+        System.exit(new CommandLine(new PeersMain())
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .execute(args));
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (rounds < 1 || seconds < 1 || warmup < 0) {
+            System.err.println("--rounds and --seconds must be positive, --warmup not negative");
+            return 2;
+        }
+        for (int round = 1; round <= rounds; round++) {
+            for (Store store : stores) {
+                System.err.println("round " + round + ": " + store);
+                measure(store);
+            }
+        }
+        System.out.println(
+                "| load | store | per second | " + stores.get(0) + " does so many times that | CPU us each |");
+        System.out.println("| --- | --- | --: | --: | --: |");
+        byLoad.forEach((load, byStore) -> {
+            double first = byStore.values().iterator().next().perSecond().median();
+            byStore.forEach((store, figures) -> System.out.printf(
+                    Locale.ROOT,
+                    "| %s | %s | %s | %.2f | %.1f |%n",
+                    load,
+                    store,
+                    figures.perSecond(),
+                    first / figures.perSecond().median(),
+                    figures.cpuMicros().median()));
+        });
+        return 0;
+    }
+
+    private void measure(Store store) throws IOException, InterruptedException {
+        Path directory = Files.createTempDirectory(Files.createDirectories(data), "elastickv-peers-");
+        try {
+            List<String> command = new ArrayList<>();
+            command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+            command.addAll(JVM_OPTIONS);
+            command.add("-Duser.home=" + directory); // RheaKV writes logs there
+            command.addAll(List.of("-cp", System.getProperty("java.class.path"), ContenderMain.class.getName()));
+            command.addAll(List.of(store.name(), directory.toString(), "" + warmup, "" + seconds));
+            Path output = directory.resolve("output");
+            Process process = new ProcessBuilder(command)
+                    .redirectErrorStream(true)
+                    .redirectOutput(output.toFile())
+                    .start();
+            if (process.waitFor() != 0) {
+                throw new IllegalStateException(store + " failed:\n" + Files.readString(output));
+            }
+            for (String line : Files.readAllLines(directory.resolve(ContenderMain.RESULTS))) {
+                String[] fields = line.split("\t");
+                Figures figures = byLoad.computeIfAbsent(fields[0], load -> new LinkedHashMap<>())
+                        .computeIfAbsent(store, unseen -> new Figures(new Samples(), new Samples()));
+                figures.perSecond().add(Double.parseDouble(fields[1]));
+                figures.cpuMicros().add(Double.parseDouble(fields[2]));
+            }
+        } finally {
+            BenchmarkMain.remove(directory);
+        }
+    }
+}

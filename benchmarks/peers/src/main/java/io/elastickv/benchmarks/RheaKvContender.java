@@ -1,0 +1,76 @@
+package io.elastickv.benchmarks;
+
+import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.rhea.client.DefaultRheaKVStore;
+import com.alipay.sofa.jraft.rhea.options.MemoryDBOptions;
+import com.alipay.sofa.jraft.rhea.options.PlacementDriverOptions;
+import com.alipay.sofa.jraft.rhea.options.RheaKVStoreOptions;
+import com.alipay.sofa.jraft.rhea.options.StoreEngineOptions;
+import com.alipay.sofa.jraft.rhea.storage.StorageType;
+import com.alipay.sofa.jraft.rhea.util.Constants;
+import com.alipay.sofa.jraft.util.Endpoint;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/**
+ * RheaKV with Elastickv's guarantees (a synced log, ReadIndex), set up as it is fastest on few processors: one region,
+ * its state in memory, shared timers.
+ */
+final class RheaKvContender implements Contender {
+
+    private final List<DefaultRheaKVStore> stores = new ArrayList<>();
+
+    RheaKvContender(List<Integer> ports, Path directory) {
+        for (int port : ports) {
+            PlacementDriverOptions placement = new PlacementDriverOptions();
+            placement.setFake(true);
+            RheaKVStoreOptions options = new RheaKVStoreOptions();
+            options.setInitialServerList(
+                    ports.stream().map(each -> "127.0.0.1:" + each).collect(Collectors.joining(",")));
+            options.setPlacementDriverOptions(placement);
+            options.setStoreEngineOptions(engine(port, directory.resolve("node" + port)));
+            DefaultRheaKVStore store = new DefaultRheaKVStore();
+            if (!store.init(options)) {
+                throw new IllegalStateException("RheaKV did not start on port " + port);
+            }
+            stores.add(store);
+        }
+        // Waits for the election.
+        stores.forEach(store -> store.getPlacementDriverClient().getLeader(Constants.DEFAULT_REGION_ID, true, 60_000));
+    }
+
+    private static StoreEngineOptions engine(int port, Path directory) {
+        NodeOptions node = new NodeOptions();
+        node.getRaftOptions().setSync(true);
+        node.getRaftOptions().setOpenStatistics(false);
+        node.setSharedElectionTimer(true);
+        node.setSharedVoteTimer(true);
+        node.setSharedStepDownTimer(true);
+        node.setSharedSnapshotTimer(true);
+        StoreEngineOptions engine = new StoreEngineOptions();
+        engine.setCommonNodeOptions(node);
+        engine.setMetricsReportPeriod(0);
+        engine.setServerAddress(new Endpoint("127.0.0.1", port));
+        engine.setRaftDataPath(directory.toString());
+        engine.setStorageType(StorageType.Memory);
+        engine.setMemoryDBOptions(new MemoryDBOptions());
+        return engine;
+    }
+
+    @Override
+    public CompletableFuture<?> put(int node, byte[] key, byte[] value) {
+        return stores.get(node).put(key, value).thenAccept(acknowledged -> {
+            if (!acknowledged) {
+                throw new IllegalStateException("RheaKV refused a put");
+            }
+        });
+    }
+
+    @Override
+    public CompletableFuture<byte[]> get(int node, byte[] key) {
+        return stores.get(node).get(key);
+    }
+}
