@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import io.elastickv.embedded.internal.raft.core.EntryKind;
 import io.elastickv.embedded.internal.raft.core.HardState;
 import io.elastickv.embedded.internal.raft.core.LogEntry;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +23,7 @@ public final class LogBatch {
 
         /**
          * All of the batch, and of every batch submitted before it, is durable: with {@link Durability#MEMORY} only term,
-         * vote and removal outlast the operating system.
+         * vote, members and removal outlast the operating system.
          */
         void durable();
 
@@ -79,6 +80,8 @@ public final class LogBatch {
     /** An entry of a group; replaces the entry at its index and all after it. */
     public LogBatch add(int groupId, LogEntry entry) {
         append(groupId, entry, entry.payload().length);
+        // Who forgot a change of the members might take itself for the only voter again, and lead beside the others.
+        mustSync |= entry.kind() == EntryKind.CONFIGURATION;
         return this;
     }
 

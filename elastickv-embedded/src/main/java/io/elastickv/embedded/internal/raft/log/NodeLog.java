@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * <p>A segment of which no group has entries after its base is freed by the writer, and written again later: see {@link
  * LogBatch#addBase}. So the oldest entry that is needed holds the log: see {@link #groupsPinning}.
  *
- * <p>With {@link Durability#MEMORY} term, vote and removal are synced all the same, as a vote must never be forgotten. What
+ * <p>With {@link Durability#MEMORY} term, vote, members and removal are synced all the same, as they must never be forgotten. What
  * else was written may be gone when the operating system ends without the log having been closed: then the groups know it
  * ({@link GroupLog#memoryLost}).
  *

@@ -197,7 +197,7 @@ final class SimFaults {
         return true;
     }
 
-    /** A machine without fsync goes down. */
+    /** A machine without fsync goes down; changes of the members are synced there, too. */
     private void loseMemory(SimNode node) {
         if (!node.up() || node.disk.memoryLost() || !mayImpair(node)) {
             return;
@@ -206,6 +206,9 @@ final class SimFaults {
         node.crash();
         long kept =
                 node.disk.log.baseIndex() + random.nextLong(node.disk.log.lastIndex() - node.disk.log.baseIndex() + 1);
+        for (LogEntry synced : node.disk.log.configurationEntries()) {
+            kept = Math.max(kept, synced.index());
+        }
         node.disk.loseMemory(random.nextBoolean() ? kept : Math.max(kept, node.disk.log.lastIndex() - 5));
         memoriesLost++;
         c.after(random.nextLong(60 * MILLI), () -> restart(node));

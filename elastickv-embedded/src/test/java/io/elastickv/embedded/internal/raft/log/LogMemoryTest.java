@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.fail;
 
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.files.FaultyFiles.Unsynced;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.EntryKind;
 import io.elastickv.embedded.internal.raft.core.HardState;
+import io.elastickv.embedded.internal.raft.core.LogEntry;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -150,6 +153,27 @@ class LogMemoryTest {
             }
             run.write(log, batches, random);
             return files.hasCrashed() ? Used.CUT : Used.CLOSED;
+        }
+    }
+
+    @Test
+    void aPowerCutForgetsNoChangeOfTheMembers() {
+        FaultyFiles files = new FaultyFiles();
+        try (NodeLog log = NodeLog.open(options(files, "boot 0"))) {
+            LogEntry change = new LogEntry(
+                    1,
+                    1,
+                    EntryKind.CONFIGURATION,
+                    Configuration.of(List.of("n1", "n2")).encode());
+            log.submit(new LogBatch(LogBatch.UNAWAITED).add(1, change));
+            log.step();
+            for (Unsynced unsynced : Unsynced.values()) {
+                try (NodeLog again = NodeLog.open(options(files.afterPowerCut(unsynced, new Random(1)), "boot 1"))) {
+                    assertThat(again.group(1).configurationEntries())
+                            .as("%s", unsynced)
+                            .containsExactly(change);
+                }
+            }
         }
     }
 
