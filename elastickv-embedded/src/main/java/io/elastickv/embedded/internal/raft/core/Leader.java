@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.raft.core;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.MemoryLost;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.ReadIndexRequest;
-import io.elastickv.embedded.internal.raft.core.RaftMessage.ReadIndexResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.RecoverUpTo;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.TimeoutNow;
 import java.util.List;
@@ -238,11 +237,11 @@ final class Leader {
         boolean bothVote = s.members.selfVotes() && s.members.isVoter(from);
         if (s.rules.confirmsItsOwnReads(bothVote, s.members.quorum())
                 && s.rules.servesReads(s.commitIndex, termStartIndex)) {
-            s.out.send(from, new ReadIndexResponse(s.election.term(), m.context(), s.commitIndex, s.wallMillis, true));
+            s.reads.addConfirmed(from, m.context(), s.nowNanos);
         } else {
             s.reads.addOnLeader(from, m.context(), s.nowNanos);
-            s.workPending = true;
         }
+        s.workPending = true;
     }
 
     private void confirmRound() {
@@ -273,6 +272,8 @@ final class Leader {
     }
 
     void buildMessages() {
+        // Only now: the wall clock, by which keys expire, was read after these requests had come.
+        s.reads.answerConfirmed(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         confirmRound(); // the voters may have changed
         if (s.reads.anyOnLeader() && s.rules.servesReads(s.commitIndex, termStartIndex) && holdsLease()) {
             s.reads.roundConfirmed(s.election.term(), s.out); // these came first

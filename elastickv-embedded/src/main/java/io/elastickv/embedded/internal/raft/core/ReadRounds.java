@@ -22,6 +22,7 @@ final class ReadRounds {
     private long round;
     private ReadQueue waiting = new ReadQueue();
     private ReadQueue inRound = new ReadQueue();
+    private final ReadQueue confirmed = new ReadQueue();
     private long roundReadIndex;
     private long roundWallMillis;
 
@@ -55,6 +56,15 @@ final class ReadRounds {
     /** Takes a read of the follower {@code origin}, or of this member if that is null. */
     void addOnLeader(@Nullable String origin, long context, long nowNanos) {
         waiting.add(origin, context, nowNanos + timeoutNanos);
+    }
+
+    /** Takes a read of the follower {@code origin} that needs no round. */
+    void addConfirmed(String origin, long context, long nowNanos) {
+        confirmed.add(origin, context, nowNanos + timeoutNanos);
+    }
+
+    void answerConfirmed(long term, long commitIndex, long wallMillis, Effects out) {
+        answer(confirmed, term, commitIndex, wallMillis, out);
     }
 
     void addOnFollower(long context, long nowNanos) {
@@ -159,6 +169,7 @@ final class ReadRounds {
 
     /** Ends every read of this member; followers learn through their own timeout or change of term. */
     void failAll(ReadFailure reason, @Nullable String leaderHint, Effects out) {
+        confirmed.clear();
         fail(inRound, reason, leaderHint, out);
         fail(waiting, reason, leaderHint, out);
         fail(forwarded, reason, leaderHint, out);

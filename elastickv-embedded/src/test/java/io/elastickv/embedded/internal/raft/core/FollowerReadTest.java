@@ -47,4 +47,16 @@ class FollowerReadTest {
         cluster.settle();
         assertThat(cluster.readsReady).hasSize(1);
     }
+
+    @Test
+    void keysExpireByAClockThatWasReadAfterTheRequestCame() {
+        ScriptedCluster cluster = ledByN1(3);
+        cluster.read("n2", 1);
+        cluster.take("n2", "n1").forEach(mail -> cluster.core("n1").step("n2", mail.message()));
+        cluster.pass(10);
+        cluster.settle();
+        assertThat(cluster.readsReady)
+                .extracting(Effects.ReadReady::leaderWallMillis)
+                .containsExactly(10L);
+    }
 }

@@ -21,6 +21,7 @@ class SimulatorTeethTest {
     /** The seeds that showed what is rare when it was searched last. They are tried first; if they do not show it any more, all are. */
     private static final Map<Broken, Integer> SHOWN_BY = Map.of(
             Broken.OLD_TERMS_COMMITTED_BY_COUNTING, 67,
+            Broken.FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY, 966,
             Broken.ROUNDS_CONFIRMED_BY_EARLIER_ACKS, 803,
             Broken.VOTES_SENT_BEFORE_THEY_ARE_DURABLE, 517,
             Broken.SUFFIX_KEPT_AFTER_A_SNAPSHOT_THAT_DOES_NOT_MATCH, 109);
