@@ -116,7 +116,7 @@ final class ShardHosts {
         RaftConfig defaults = RaftConfig.of(memberId);
         long electionNanos = config.electionTimeout().toNanos();
         long heartbeatNanos = Math.max(10_000_000L, electionNanos / 10);
-        // An idle group's heartbeats renew it, even if one is lost; and nobody waits for long after a crash.
+        // Heartbeats renew it, even if one is lost; and nobody waits for long after a crash.
         LeaseTimes leases = config.leaseReads()
                 ? new LeaseTimes(Math.min(3 * heartbeatNanos, LONGEST_LEASE_NANOS), LONGEST_LEASE_NANOS)
                 : LeaseTimes.NONE;

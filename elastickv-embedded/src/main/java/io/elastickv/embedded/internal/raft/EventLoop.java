@@ -220,6 +220,7 @@ public final class EventLoop implements Executor, AutoCloseable {
         try {
             runGuarded(surroundings::started);
             while (true) {
+                // Tasks that have come meanwhile keep it from waiting in park().
                 if (iterateGuarded() && !dirty.isEmpty()) {
                     continue;
                 }

@@ -56,7 +56,7 @@ final class LogCompaction {
             for (PeerProgress peer : core.progress()) {
                 boolean follows = peer.state() == PeerProgress.State.REPLICATE
                         && peer.reachable()
-                        && group.loop().nowNanos() - peer.lastContactNanos() < FOLLOWING_NANOS;
+                        && (core.isQuiescent() || group.loop().nowNanos() - peer.lastContactNanos() < FOLLOWING_NANOS);
                 if (follows) {
                     snapshots.follows(MemberId.node(peer.peer()));
                 }

@@ -18,6 +18,7 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.raft.core.TermRun;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p>Inside, and to the transport, members go by their {@linkplain MemberId ids}; everywhere else by the names of their
  * nodes.
  *
- * <p>All methods are called on the group's loop, but for {@link #status()}. An exception in {@link StateMachine#apply}
+ * <p>All methods are called on the group's loop, unless thread-safe. An exception in {@link StateMachine#apply}
  * or in the core, or a failed log write, stops the replica for good: it neither votes nor acknowledges any more. A
  * checkpoint that cannot be written or fetched does not: the replica goes on with the state it has.
  */
@@ -65,7 +66,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     private final LogWrites writes;
     private final StatusPublisher publisher;
     private final GroupTimer timer;
-    private final ContactWaiters contactWaiters;
+    private final ArrayDeque<Runnable> progressWaiters = new ArrayDeque<>(1);
     private @Nullable LongSupplier leaseClock;
 
     /** Guarded by the loop: whether the group is in the loop's queue of groups to process. */
@@ -124,7 +125,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         this.compaction = new LogCompaction(this, core, snapshots, checkpoints);
         this.writes = new LogWrites(this, core.commitIndex());
         this.timer = new GroupTimer(loop, this);
-        this.contactWaiters = new ContactWaiters(answers);
+
         this.recoversMemory = log.memoryLost();
         this.publisher = new StatusPublisher(groupId, core, applying, checkpoints, listener);
     }
@@ -149,7 +150,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         core.allowQuiescence();
     }
 
-    /** Whether the group is idle, all its replicas have everything, and its heartbeats are off. Thread-safe. */
+    /** Whether the group is idle, all its replicas have everything, and it is not ticked any more. Thread-safe. */
     public boolean isQuiescent() {
         return timer.isSuspended();
     }
@@ -163,8 +164,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
 
     /** Runs {@code task} when {@link #progress()} is current: at once, unless the group has to be woken for that. */
     public void whenProgressIsCurrent(Runnable task) {
-        if ((serves() && core.isQuiescent()) || !contactWaiters.isEmpty()) {
-            contactWaiters.add(task, loop.nowNanos());
+        if (serves() && !core.isProgressCurrent()) {
+            progressWaiters.add(task);
             wake();
         } else {
             task.run();
@@ -445,9 +446,17 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             } else {
                 timer.resume();
             }
-            contactWaiters.settle(core, loop.nowNanos());
+            if (!progressWaiters.isEmpty() && core.isProgressCurrent()) {
+                runProgressWaiters();
+            }
         } catch (RuntimeException | Error e) {
             fail("the replica failed", e);
+        }
+    }
+
+    private void runProgressWaiters() {
+        while (!progressWaiters.isEmpty()) {
+            answers.tell(progressWaiters.remove());
         }
     }
 
@@ -602,7 +611,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
 
     private void release() {
         timer.stop();
-        contactWaiters.release();
+        runProgressWaiters();
         freeze.breakUp("the replica serves no more");
         proposals.failAll();
         reads.failAll();

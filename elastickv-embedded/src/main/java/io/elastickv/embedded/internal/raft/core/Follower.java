@@ -73,11 +73,6 @@ final class Follower {
         return s.durableTerm < s.election.term() ? 0 : Math.min(verifiedIndex, s.log.durableIndex());
     }
 
-    /** Answers the leader unasked, which ends its quiescence. */
-    void callLeader() {
-        ackPending = true;
-    }
-
     /** More may be durable than before. */
     void acknowledgeDurable() {
         if (ackableIndex() > ackedIndex) {

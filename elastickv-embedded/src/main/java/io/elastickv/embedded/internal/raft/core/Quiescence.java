@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.core;
 
+import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.Quiesce;
 
 /**
@@ -78,6 +79,11 @@ final class Quiescence {
         quiescent = true;
         untilNanos = s.nowNanos + PATIENCE_TIMEOUTS * s.config.electionTimeoutNanos();
         return true;
+    }
+
+    /** Wakes another member by an answer that acknowledges nothing. Its term deposes a leader of the past. */
+    void wake(String member) {
+        s.out.send(member, new AppendResponse(s.election.term(), 0, true, 0, 0, 0, 0, 0));
     }
 
     /** The group is in use; whether it was quiescent until now. Silence counts from now on then. */

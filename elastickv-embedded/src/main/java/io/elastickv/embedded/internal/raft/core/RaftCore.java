@@ -174,7 +174,12 @@ public final class RaftCore {
         if (quiescence.end() && !s.election.isLeader()) {
             // Silence was agreed on, so it is no reason to help in deposing the leader.
             s.election.heardFromLeader(s.nowNanos);
-            follower.callLeader();
+            // The leader is to send heartbeats; should it be gone, the others' timers must run as well as this one.
+            for (int i = 0; i < s.members.count(); i++) {
+                if (i != s.members.self()) {
+                    quiescence.wake(s.members.name(i));
+                }
+            }
         }
     }
 
@@ -289,8 +294,7 @@ public final class RaftCore {
                 elections.onTimeoutNow();
             }
         } else if (message instanceof Quiesce) {
-            // This member cannot follow it. Any answer wakes the sender, and the term deposes one of the past.
-            s.out.send(from, new AppendResponse(s.election.term(), 0, true, 0, 0, 0, 0, 0));
+            quiescence.wake(from); // this member cannot follow it
         } else if (message instanceof SnapshotRequired m) {
             if (follows(from, m)) {
                 snapshotNeed.required(m.leastIndex());
@@ -541,7 +545,7 @@ public final class RaftCore {
     }
 
     /**
-     * A hint of the node's failure detector. It only speeds things up: a follower whose leader is gone campaigns at
+     * A hint of the node's failure detector. Safety does not depend on it: a follower whose leader is gone campaigns at
      * once, a leader does not count a peer that is gone, nor stream to it. A message of the peer withdraws the hint.
      */
     public void peerReachable(String peer, boolean reachable) {
@@ -636,6 +640,11 @@ public final class RaftCore {
      */
     public boolean isQuiescent() {
         return quiescence.isQuiescent();
+    }
+
+    /** Whether {@link #progress()} says how the followers are now, and not how they were before a quiescence. */
+    public boolean isProgressCurrent() {
+        return !s.election.isLeader() || (!isQuiescent() && !s.replication.awaitsContact(s.nowNanos));
     }
 
     /** This member's role. */

@@ -167,6 +167,16 @@ final class Replication {
         awaitedNanos = nowNanos;
     }
 
+    /** Whether heartbeats began again less than half a timeout ago, and a follower has yet to answer one. */
+    boolean awaitsContact(long nowNanos) {
+        for (Progress peer : peers) {
+            if (peer.ordinal != members.self() && peer.reachable && peer.lastContactNanos - awaitedNanos < 0) {
+                return nowNanos - awaitedNanos < config.electionTimeoutNanos() / 2;
+            }
+        }
+        return false;
+    }
+
     /** Whether every follower has answered a moment ago, has the log up to {@code index}, and was told that it is committed. */
     boolean allHave(long index, long nowNanos) {
         for (Progress peer : peers) {

@@ -74,7 +74,7 @@ class QuiescenceTest {
     void aLeaderThatEndsUnnoticedIsReplacedWhenSomebodyWaits() {
         cluster.crash("n1");
         cluster.core("n2").wake();
-        live(4_000);
+        live(2_000);
         assertSuccessor();
     }
 
@@ -126,5 +126,14 @@ class QuiescenceTest {
         live(10_000);
         assertSuccessor();
         assertThat(cluster.transcript()).doesNotContain("Quiesce");
+    }
+
+    @Test
+    void progressIsCurrentOnlyOnceTheFollowersHaveAnswered() {
+        assertThat(cluster.core("n1").isProgressCurrent()).isFalse();
+        cluster.read("n1", 1);
+        assertThat(cluster.core("n1").isProgressCurrent()).isFalse();
+        cluster.settle();
+        assertThat(cluster.core("n1").isProgressCurrent()).isTrue();
     }
 }
