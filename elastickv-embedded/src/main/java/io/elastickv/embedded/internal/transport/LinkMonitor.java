@@ -135,23 +135,27 @@ final class LinkMonitor {
         }
     }
 
-    /** For how long there has been a backlog for some peer that can be reached, by samples. Any thread. */
+    /** For how long there has been a backlog for peers that can be reached, by samples. Any thread. */
     long saturatedNanos() {
         return saturatedNanos.get();
     }
 
+    /** A backlog for one peer of several says only that this peer is slow. */
     private boolean hasBacklog() {
+        int reachable = 0;
+        int backlogged = 0;
         for (Link link : links.all()) {
-            if (link.reachable && link.outbox.waitingBytes() >= BACKLOG_BYTES) {
-                return true;
+            if (link.reachable) {
+                reachable++;
+                backlogged += link.outbox.waitingBytes() >= BACKLOG_BYTES ? 1 : 0;
             }
         }
-        return false;
+        return backlogged >= (reachable == 1 ? 1 : 2);
     }
 
     private void tick(long now) {
         if (hasBacklog()) {
-            saturatedNanos.addAndGet(now - lastTickNanos);
+            saturatedNanos.addAndGet(Math.min(pingNanos, now - lastTickNanos));
         }
         long late = now - lastTickNanos - 2 * pingNanos;
         lastTickNanos = now;

@@ -85,6 +85,11 @@ final class Shortage {
         return nowhere;
     }
 
+    /** Whether one event loop could do what any two of a node's do, and not be short. */
+    boolean couldDouble(int node) {
+        return !(2 * use[node] >= PlanSettings.DEFAULT.balance().scarce());
+    }
+
     /** Why the load of a node is no reason. */
     String whyNot(int node) {
         return use[node] < scarce

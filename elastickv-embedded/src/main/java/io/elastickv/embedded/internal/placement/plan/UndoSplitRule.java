@@ -5,8 +5,8 @@ import java.util.Map;
 
 /**
  * Undoes splits that spread nothing. Neighbours that have had the same leader and the same replicas for long put their
- * load where one shard would, but in smaller batches. Merging them changes no node's load, so it gives no other rule a
- * reason to act. One at a time, and only small ones: slots are not served while they move.
+ * load where one shard would, but in smaller batches. On a busy node they stay apart, as they may be on two event
+ * loops. One at a time, and only small ones: slots are not served while they move.
  */
 final class UndoSplitRule {
 
@@ -63,6 +63,7 @@ final class UndoSplitRule {
                 && state.slots().size() == 1
                 && state.relieved().isEmpty()
                 && round.isWhole(shard)
+                && round.shortage.couldDouble(shards.leader[shard])
                 && round.nodes.name(shards.leader[shard]).equals(state.preferredLeader())
                 && round.nodes.load[shards.leader[shard]]
                         <= round.settings.balance().stop() * round.meanLoad;

@@ -647,6 +647,11 @@ final class PlannerTest {
         splitShards("abbcca", longAgo, MIB);
         assertThat(operations()).as("one at a time").containsExactly(new Operation.MergeShards(1, 1, 2, 1));
 
+        Loads busy = new Loads(loads, Map.of("a", 0.5, "b", 0.5, "c", 0.5));
+        assertThat(Planner.plan(new CatalogView(nodes, shards, running, settings), busy, NOW)
+                        .operations())
+                .as("one event loop might not do for both")
+                .isEmpty();
         splitShards("abcabc", longAgo, MIB);
         assertThat(operations()).as("neighbours have other leaders").isEmpty();
         splitShards("abbcca", longAgo - 1, MIB);
