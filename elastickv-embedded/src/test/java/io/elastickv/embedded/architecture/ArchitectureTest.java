@@ -50,6 +50,7 @@ final class ArchitectureTest {
             "raft",
             "raft.log",
             "raft.core",
+            "codec",
             "files");
 
     private static final Set<String> MAY_USE_API =
@@ -213,6 +214,7 @@ final class ArchitectureTest {
                     .should()
                     .onlyDependOnClassesThat(resideInAnyPackage(
                                     INTERNAL + layer,
+                                    INTERNAL + "codec",
                                     "java.lang..",
                                     "java.util..",
                                     "java.nio",

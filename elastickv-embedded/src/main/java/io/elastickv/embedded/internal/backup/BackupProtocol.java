@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.backup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,8 +36,7 @@ final class BackupProtocol {
     static final long NO_BLOCK = -1;
 
     private static final int VERSION = 2;
-    private static final int REQUEST_BYTES = 13;
-    private static final int MAX_TEXT_BYTES = 4 << 10;
+    private static final int MAX_REASON_LENGTH = 4_000;
 
     private BackupProtocol() {}
 
@@ -70,85 +69,49 @@ final class BackupProtocol {
      */
     record Fetched(boolean complete, long totalBlocks, long totalEntries, List<EntryBlock> blocks) {}
 
-    /** An answer that cannot be understood. */
-    static final class MalformedAnswerException extends RuntimeException {
-
-        private static final long serialVersionUID = 1L;
-
-        MalformedAnswerException(String message) {
-            super(message);
-        }
-    }
-
     static byte[] encode(Request request) {
-        return ByteBuffer.allocate(REQUEST_BYTES + 8)
-                .put((byte) VERSION)
+        return ByteWriter.encode(out -> out.putByte(VERSION)
                 .putLong(request.export)
                 .putInt(request.shard)
-                .putLong(request.argument)
-                .array();
+                .putLong(request.argument));
     }
 
     static Request request(ByteBuffer payload) {
-        if (payload.remaining() != REQUEST_BYTES + 8 || payload.get() != VERSION) {
-            throw new IllegalArgumentException("a request of another version, or cut short");
-        }
-        return new Request(payload.getLong(), payload.getInt(), payload.getLong());
+        return ByteReader.decode(
+                "a request",
+                payload,
+                in -> new Request(in.expectVersion(VERSION).getLong(), in.getInt(), in.getLong()));
     }
 
     static byte[] encode(Refusal refusal) {
-        byte[] leader = text(refusal.leader == null ? "" : refusal.leader);
-        byte[] reason = text(refusal.reason);
-        return ByteBuffer.allocate(14 + leader.length + reason.length)
-                .put((byte) VERSION)
-                .put((byte) 0)
-                .putLong(refusal.term)
-                .putShort((short) leader.length)
-                .put(leader)
-                .putShort((short) reason.length)
-                .put(reason)
-                .array();
-    }
-
-    private static byte[] text(String text) {
-        byte[] bytes = text.getBytes(UTF_8);
-        return bytes.length <= MAX_TEXT_BYTES ? bytes : text(text.substring(0, MAX_TEXT_BYTES / 4));
+        String reason = refusal.reason.substring(0, Math.min(refusal.reason.length(), MAX_REASON_LENGTH));
+        return ByteWriter.encode(out -> {
+            out.putByte(VERSION).putBoolean(false).putLong(refusal.term);
+            out.putUtf8(refusal.leader == null ? "" : refusal.leader).putUtf8(reason);
+        });
     }
 
     static byte[] encode(Standing standing) {
-        ByteBuffer bytes = ByteBuffer.allocate(28 + 4 * standing.slots.size())
-                .put((byte) VERSION)
-                .put((byte) 1)
-                .putLong(standing.term)
-                .putLong(standing.index)
-                .putLong(standing.logTimeMillis)
-                .putShort((short) standing.slots.size());
-        for (SlotRange range : standing.slots) {
-            bytes.putShort((short) range.first()).putShort((short) range.last());
-        }
-        return bytes.array();
+        return ByteWriter.encode(out -> {
+            out.putByte(VERSION).putBoolean(true).putLong(standing.term);
+            out.putLong(standing.index).putLong(standing.logTimeMillis).putShort(standing.slots.size());
+            standing.slots.forEach(range -> out.putShort(range.first()).putShort(range.last()));
+        });
     }
 
     /** The parts of an answer. */
     static byte[][] encode(Fetched fetched) {
         List<byte[]> parts = new ArrayList<>();
-        parts.add(ByteBuffer.allocate(23)
-                .put((byte) VERSION)
-                .put((byte) 1)
-                .put((byte) (fetched.complete ? 1 : 0))
-                .putLong(fetched.totalBlocks)
-                .putLong(fetched.totalEntries)
-                .putInt(fetched.blocks.size())
-                .array());
+        parts.add(ByteWriter.encode(out -> {
+            out.putByte(VERSION).putBoolean(true).putBoolean(fetched.complete);
+            out.putLong(fetched.totalBlocks).putLong(fetched.totalEntries).putInt(fetched.blocks.size());
+        }));
         for (EntryBlock block : fetched.blocks) {
             ByteBuffer payload = block.payload().duplicate().position(0);
-            byte[] bytes = new byte[12 + payload.remaining()];
-            ByteBuffer.wrap(bytes)
-                    .putInt(block.entries())
+            parts.add(ByteWriter.encode(out -> out.putInt(block.entries())
                     .putInt(block.crc())
                     .putInt(payload.remaining())
-                    .put(payload);
-            parts.add(bytes);
+                    .putRaw(payload)));
         }
         return parts.toArray(new byte[0][]);
     }
@@ -159,72 +122,43 @@ final class BackupProtocol {
      * @return null if it is
      */
     static @Nullable Refusal refusal(ByteBuffer answer) {
-        if (answer.remaining() < 2 || answer.get() != VERSION) {
-            throw new MalformedAnswerException("an answer of another version of the library");
-        }
-        if (answer.get() == 1) {
+        if (ByteReader.decodeNext(
+                "an answer", answer, in -> in.expectVersion(VERSION).getBoolean())) {
             return null;
         }
-        need(answer, 8);
-        long term = answer.getLong();
-        String leader = text(answer);
-        return new Refusal(term, leader.isEmpty() ? null : leader, text(answer));
+        return ByteReader.decodeNext("a refusal", answer, in -> {
+            long term = in.getLong();
+            String leader = in.getUtf8();
+            return new Refusal(term, leader.isEmpty() ? null : leader, in.getUtf8());
+        });
     }
 
     static Standing standing(ByteBuffer answer) {
-        need(answer, 26);
-        long term = answer.getLong();
-        long index = answer.getLong();
-        long logTimeMillis = answer.getLong();
-        int ranges = answer.getShort() & 0xffff;
-        need(answer, 4 * ranges);
-        List<SlotRange> slots = new ArrayList<>();
-        for (int i = 0; i < ranges; i++) {
-            int first = answer.getShort() & 0xffff;
-            int last = answer.getShort() & 0xffff;
-            if (first > last || last >= KeySlot.COUNT) {
-                throw new MalformedAnswerException("an answer about slots " + first + "-" + last);
-            }
-            slots.add(new SlotRange(first, last));
-        }
-        return new Standing(term, index, logTimeMillis, slots);
+        return ByteReader.decodeNext(
+                "an answer",
+                answer,
+                in -> new Standing(
+                        in.getLong(),
+                        in.getLong(),
+                        in.getLong(),
+                        in.getList(in.getShort(), () -> new SlotRange(in.getShort(), in.getShort()))));
     }
 
     static Fetched fetched(ByteBuffer answer) {
-        need(answer, 21);
-        boolean complete = answer.get() == 1;
-        long totalBlocks = answer.getLong();
-        long totalEntries = answer.getLong();
-        int count = answer.getInt();
-        List<EntryBlock> blocks = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            need(answer, 12);
-            int entries = answer.getInt();
-            int crc = answer.getInt();
-            int length = answer.getInt();
-            if (length < 0 || length > BackupFormat.MAX_PAYLOAD_BYTES) {
-                throw new MalformedAnswerException("a block of " + length + " bytes");
-            }
-            need(answer, length);
-            byte[] payload = new byte[length];
-            answer.get(payload);
-            blocks.add(new EntryBlock(entries, crc, ByteBuffer.wrap(payload)));
-        }
-        return new Fetched(complete, totalBlocks, totalEntries, blocks);
+        return ByteReader.decodeNext(
+                "an answer",
+                answer,
+                in -> new Fetched(
+                        in.getBoolean(), in.getLong(), in.getLong(), in.getList(in.getInt(), () -> readBlock(in))));
     }
 
-    private static String text(ByteBuffer answer) {
-        need(answer, 2);
-        int length = answer.getShort() & 0xffff;
-        need(answer, length);
-        byte[] bytes = new byte[length];
-        answer.get(bytes);
-        return new String(bytes, UTF_8);
-    }
-
-    private static void need(ByteBuffer answer, int bytes) {
-        if (answer.remaining() < bytes) {
-            throw new MalformedAnswerException("an answer that is cut short");
+    private static EntryBlock readBlock(ByteReader in) {
+        int entries = in.getInt();
+        int crc = in.getInt();
+        int length = in.getInt();
+        if (length > BackupFormat.MAX_PAYLOAD_BYTES) {
+            throw new MalformedMessageException("a block of " + length + " bytes");
         }
+        return new EntryBlock(entries, crc, ByteBuffer.wrap(in.getRaw(length)));
     }
 }

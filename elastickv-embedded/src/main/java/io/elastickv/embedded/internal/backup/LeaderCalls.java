@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.backup;
 
-import io.elastickv.embedded.internal.backup.BackupProtocol.MalformedAnswerException;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -51,7 +51,7 @@ final class LeaderCalls {
                     outcome = refusal == null
                             ? new Outcome<>(decode.apply(answer), null, "")
                             : new Outcome<>(null, refusal, "node " + node + ": " + refusal.reason());
-                } catch (MalformedAnswerException e) {
+                } catch (MalformedMessageException e) {
                     outcome = new Outcome<>(null, null, "node " + node + " gave " + e.getMessage());
                 }
                 future.complete(outcome);

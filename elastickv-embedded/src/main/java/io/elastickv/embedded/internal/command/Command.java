@@ -2,6 +2,9 @@ package io.elastickv.embedded.internal.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -36,25 +39,17 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfBytes(key)
-                    + ByteWriter.sizeOfBytes(value)
-                    + Precondition.sizeOf(condition)
-                    + ExpiryChange.sizeOf(expiry)
-                    + 1;
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putBytes(key);
             out.putBytes(value);
-            Precondition.write(condition, out);
-            ExpiryChange.write(expiry, out);
+            out.put(condition);
+            out.put(expiry);
             out.putBoolean(returnPrevious);
         }
 
         static Put read(ByteReader in) {
-            return new Put(in.getKey(), in.getValue(), Precondition.read(in), ExpiryChange.read(in), in.getBoolean());
+            return new Put(
+                    Fields.key(in), Fields.value(in), Precondition.read(in), ExpiryChange.read(in), in.getBoolean());
         }
     }
 
@@ -78,19 +73,14 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfBytes(key) + Precondition.sizeOf(condition) + 1;
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putBytes(key);
-            Precondition.write(condition, out);
+            out.put(condition);
             out.putBoolean(returnPrevious);
         }
 
         static Delete read(ByteReader in) {
-            return new Delete(in.getKey(), Precondition.read(in), in.getBoolean());
+            return new Delete(Fields.key(in), Precondition.read(in), in.getBoolean());
         }
     }
 
@@ -114,18 +104,13 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfBytes(key) + ByteWriter.sizeOfVarint(ByteWriter.zigzag(delta));
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putBytes(key);
-            out.putVarint(ByteWriter.zigzag(delta));
+            out.putZigzag(delta);
         }
 
         static Increment read(ByteReader in) {
-            return new Increment(in.getKey(), ByteReader.unzigzag(in.getVarint()));
+            return new Increment(Fields.key(in), in.getZigzag());
         }
     }
 
@@ -151,21 +136,14 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfBytes(key)
-                    + ByteWriter.sizeOfVarint(ByteWriter.zigzag(delta))
-                    + ExpiryChange.sizeOf(expiryOfNew);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putBytes(key);
-            out.putVarint(ByteWriter.zigzag(delta));
-            ExpiryChange.write(expiryOfNew, out);
+            out.putZigzag(delta);
+            out.put(expiryOfNew);
         }
 
         static IncrementOrCreate read(ByteReader in) {
-            return new IncrementOrCreate(in.getKey(), ByteReader.unzigzag(in.getVarint()), ExpiryChange.read(in));
+            return new IncrementOrCreate(Fields.key(in), in.getZigzag(), ExpiryChange.read(in));
         }
     }
 
@@ -190,19 +168,14 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfBytes(key) + ExpiryChange.sizeOf(expiry) + 1;
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putBytes(key);
-            ExpiryChange.write(expiry, out);
+            out.put(expiry);
             out.putVarint(rule.code());
         }
 
         static Expire read(ByteReader in) {
-            return new Expire(in.getKey(), ExpiryChange.read(in), ExpiryRule.read(in));
+            return new Expire(Fields.key(in), ExpiryChange.read(in), ExpiryRule.read(in));
         }
     }
 
@@ -229,15 +202,6 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            int size = ByteWriter.sizeOfVarint(keys.size());
-            for (int i = 0; i < keys.size(); i++) {
-                size = Math.addExact(size, ByteWriter.sizeOfBytes(keys.get(i)) + ByteWriter.sizeOfBytes(values.get(i)));
-            }
-            return size;
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(keys.size());
             for (int i = 0; i < keys.size(); i++) {
@@ -251,8 +215,8 @@ public sealed interface Command extends Encodable {
             List<byte[]> keys = new ArrayList<>(count);
             List<byte[]> values = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                keys.add(in.getKey());
-                values.add(in.getValue());
+                keys.add(Fields.key(in));
+                values.add(Fields.value(in));
             }
             return new PutAll(keys, values);
         }
@@ -276,13 +240,8 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfList(keys);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
-            out.putList(keys);
+            Fields.putKeys(out, keys);
         }
     }
 
@@ -300,44 +259,22 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            int size = ByteWriter.sizeOfVarint(requirements.size()) + ByteWriter.sizeOfVarint(steps.size());
-            for (Requirement requirement : requirements) {
-                size = Math.addExact(
-                        size, ByteWriter.sizeOfBytes(requirement.key()) + Precondition.sizeOf(requirement.condition()));
-            }
-            for (Step step : steps) {
-                size = Math.addExact(size, 1 + step.bodySize());
-            }
-            return size;
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(requirements.size());
             for (Requirement requirement : requirements) {
                 out.putBytes(requirement.key());
-                Precondition.write(requirement.condition(), out);
+                out.put(requirement.condition());
             }
             out.putVarint(steps.size());
             for (Step step : steps) {
-                out.putByte(step.type());
-                step.writeBody(out);
+                out.put(step);
             }
         }
 
         static AtomicBatch read(ByteReader in) {
-            int requirementCount = in.getCount(3);
-            List<Requirement> requirements = new ArrayList<>(requirementCount);
-            for (int i = 0; i < requirementCount; i++) {
-                requirements.add(new Requirement(in.getKey(), Precondition.read(in)));
-            }
-            int stepCount = in.getCount(3);
-            List<Step> steps = new ArrayList<>(stepCount);
-            for (int i = 0; i < stepCount; i++) {
-                steps.add(Step.read(in));
-            }
-            return new AtomicBatch(requirements, steps);
+            return new AtomicBatch(
+                    in.getList(in.getCount(3), () -> new Requirement(Fields.key(in), Precondition.read(in))),
+                    in.getList(in.getCount(3), () -> Step.read(in)));
         }
     }
 
@@ -347,14 +284,6 @@ public sealed interface Command extends Encodable {
         public int type() {
             return 8;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /**
@@ -366,11 +295,6 @@ public sealed interface Command extends Encodable {
         @Override
         public int type() {
             return 9;
-        }
-
-        @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfBytes(ownerBytes());
         }
 
         @Override
@@ -390,7 +314,7 @@ public sealed interface Command extends Encodable {
             byte[] bytes = in.getBytes(CommandLimits.MAX_OWNER_BYTES);
             String owner = new String(bytes, UTF_8);
             if (!Arrays.equals(owner.getBytes(UTF_8), bytes)) {
-                throw new MalformedCommandException("session owner is not UTF-8");
+                throw new MalformedMessageException("session owner is not UTF-8");
             }
             return new OpenSession(owner);
         }
@@ -409,13 +333,8 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(ByteWriter.zigzag(millis));
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
-            out.putVarint(ByteWriter.zigzag(millis));
+            out.putZigzag(millis);
         }
     }
 
@@ -438,13 +357,8 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfList(keys);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
-            out.putList(keys);
+            Fields.putKeys(out, keys);
         }
     }
 
@@ -479,16 +393,6 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(expectedEpoch)
-                    + ByteWriter.sizeOfVarint(epoch)
-                    + ByteWriter.sizeOfVarint(firstSlot)
-                    + ByteWriter.sizeOfVarint(newShard)
-                    + ByteWriter.sizeOfVarint(newEpoch)
-                    + ByteWriter.sizeOfBytes(configuration);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(expectedEpoch);
             out.putVarint(epoch);
@@ -502,8 +406,8 @@ public sealed interface Command extends Encodable {
             return new SplitShard(
                     in.getVarint(),
                     in.getVarint(),
-                    in.getInt(ScanPosition.SLOTS - 1),
-                    in.getInt(Integer.MAX_VALUE),
+                    Fields.slot(in),
+                    in.getVarint(Integer.MAX_VALUE),
                     in.getVarint(),
                     in.getBytes(CommandLimits.MAX_CONFIGURATION_BYTES));
         }
@@ -533,15 +437,6 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(expectedEpoch)
-                    + ByteWriter.sizeOfVarint(epoch)
-                    + ByteWriter.sizeOfVarint(first)
-                    + ByteWriter.sizeOfVarint(last)
-                    + ByteWriter.sizeOfVarint(to);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(expectedEpoch);
             out.putVarint(epoch);
@@ -551,11 +446,8 @@ public sealed interface Command extends Encodable {
         }
 
         static GiveSlots read(ByteReader in) {
-            long expectedEpoch = in.getVarint();
-            long epoch = in.getVarint();
-            int first = in.getInt(ScanPosition.SLOTS - 1);
-            int last = readLast(in, first);
-            return new GiveSlots(expectedEpoch, epoch, first, last, in.getInt(Integer.MAX_VALUE));
+            return new GiveSlots(
+                    in.getVarint(), in.getVarint(), Fields.slot(in), Fields.slot(in), in.getVarint(Integer.MAX_VALUE));
         }
     }
 
@@ -583,16 +475,6 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return Math.addExact(
-                    ByteWriter.sizeOfVarint(from)
-                            + ByteWriter.sizeOfVarint(epoch)
-                            + ByteWriter.sizeOfVarint(first)
-                            + ByteWriter.sizeOfVarint(last),
-                    piece.size());
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(from);
             out.putVarint(epoch);
@@ -602,11 +484,8 @@ public sealed interface Command extends Encodable {
         }
 
         static AbsorbSlots read(ByteReader in) {
-            int from = in.getInt(Integer.MAX_VALUE);
-            long epoch = in.getVarint();
-            int first = in.getInt(ScanPosition.SLOTS - 1);
-            int last = readLast(in, first);
-            return new AbsorbSlots(from, epoch, first, last, Piece.read(in));
+            return new AbsorbSlots(
+                    in.getVarint(Integer.MAX_VALUE), in.getVarint(), Fields.slot(in), Fields.slot(in), Piece.read(in));
         }
     }
 
@@ -628,12 +507,6 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return Math.addExact(
-                    ByteWriter.sizeOfVarint(attempt) + ByteWriter.sizeOfVarint(number) + 1, slots.bodySize());
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(attempt);
             out.putVarint(number);
@@ -642,7 +515,8 @@ public sealed interface Command extends Encodable {
         }
 
         static AbsorbPart read(ByteReader in) {
-            return new AbsorbPart(in.getVarint(), in.getInt(Integer.MAX_VALUE), in.getBoolean(), AbsorbSlots.read(in));
+            return new AbsorbPart(
+                    in.getVarint(), in.getVarint(Integer.MAX_VALUE), in.getBoolean(), AbsorbSlots.read(in));
         }
 
         /** Whether {@code before} is a part of the same whole. */
@@ -668,11 +542,6 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(epoch);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(epoch);
         }
@@ -690,11 +559,6 @@ public sealed interface Command extends Encodable {
         @Override
         public int type() {
             return 16;
-        }
-
-        @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(expectedEpoch) + ByteWriter.sizeOfVarint(epoch);
         }
 
         @Override
@@ -729,15 +593,6 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(maxSessions)
-                    + ByteWriter.sizeOfVarint(idleMillis)
-                    + ByteWriter.sizeOfVarint(maxResultsPerSession)
-                    + ByteWriter.sizeOfVarint(maxPayloadBytes)
-                    + ByteWriter.sizeOfVarint(maxHeapBytes);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(maxSessions);
             out.putVarint(idleMillis);
@@ -748,9 +603,9 @@ public sealed interface Command extends Encodable {
 
         static LimitSessions read(ByteReader in) {
             return new LimitSessions(
-                    in.getInt(Integer.MAX_VALUE),
+                    in.getVarint(Integer.MAX_VALUE),
                     in.getVarint(),
-                    in.getInt(Integer.MAX_VALUE),
+                    in.getVarint(Integer.MAX_VALUE),
                     in.getVarint(),
                     in.getVarint());
         }
@@ -760,14 +615,6 @@ public sealed interface Command extends Encodable {
         if (first < 0 || first > last || last >= ScanPosition.SLOTS) {
             throw new IllegalArgumentException("slots " + first + " to " + last);
         }
-    }
-
-    private static int readLast(ByteReader in, int first) {
-        int last = in.getInt(ScanPosition.SLOTS - 1);
-        if (last < first) {
-            throw new MalformedCommandException("slots " + first + " to " + last);
-        }
-        return last;
     }
 
     /**
@@ -791,11 +638,6 @@ public sealed interface Command extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(slot);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(slot);
         }
@@ -815,8 +657,8 @@ public sealed interface Command extends Encodable {
                 case 2 -> Delete.read(in);
                 case 4 -> Expire.read(in);
                 case 24 -> IncrementOrCreate.read(in);
-                case 64 -> new Get(in.getKey());
-                default -> throw new MalformedCommandException("step of type " + type);
+                case 64 -> new Get(Fields.key(in));
+                default -> throw new MalformedMessageException("step of type " + type);
             };
         }
     }
@@ -836,11 +678,6 @@ public sealed interface Command extends Encodable {
         @Override
         public int type() {
             return 64;
-        }
-
-        @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfBytes(key);
         }
 
         @Override
@@ -872,12 +709,12 @@ public sealed interface Command extends Encodable {
             case 3 -> Increment.read(in);
             case 4 -> Expire.read(in);
             case 5 -> PutAll.read(in);
-            case 6 -> new DeleteAll(in.getKeys());
+            case 6 -> new DeleteAll(Fields.keys(in));
             case 7 -> AtomicBatch.read(in);
             case 8 -> new Clear();
             case 9 -> OpenSession.read(in);
-            case 10 -> new AdvanceTime(ByteReader.unzigzag(in.getVarint()));
-            case 11 -> new EvictExpired(in.getKeys());
+            case 10 -> new AdvanceTime(in.getZigzag());
+            case 11 -> new EvictExpired(Fields.keys(in));
             case 12 -> SplitShard.read(in);
             case 13 -> GiveSlots.read(in);
             case 14 -> AbsorbSlots.read(in);
@@ -886,8 +723,8 @@ public sealed interface Command extends Encodable {
             case 20 -> LimitSessions.read(in);
             case 21 -> AbsorbPart.read(in);
             case 24 -> IncrementOrCreate.read(in);
-            case 32 -> new ClearAround(in.getInt(ScanPosition.SLOTS - 1));
-            default -> throw new MalformedCommandException("command of type " + type);
+            case 32 -> new ClearAround(Fields.slot(in));
+            default -> throw new MalformedMessageException("command of type " + type);
         };
     }
 }

@@ -1,5 +1,10 @@
 package io.elastickv.embedded.internal.command;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import java.nio.ByteBuffer;
+
 /**
  * The bytes of an {@link Envelope}: version (1 byte), time (8 bytes), session, sequence and sequence - ackedBelow
  * (varints), type of the command (1 byte), its fields. Version 2 is that of the few with a session of another shard: in it
@@ -16,40 +21,28 @@ public final class CommandCodec {
 
     /** Encodes into an array of the exact size, which passes to the caller. */
     public static byte[] encode(Envelope envelope) {
-        Command command = envelope.command();
-        long unacked = envelope.sequence() - envelope.ackedBelow();
         boolean foreign = envelope.openedMillis() != 0;
-        ByteWriter out = new ByteWriter(Math.addExact(
-                2
-                        + Long.BYTES
-                        + ByteWriter.sizeOfVarint(envelope.sessionId())
-                        + (foreign ? ByteWriter.sizeOfVarint(envelope.openedMillis()) : 0)
-                        + ByteWriter.sizeOfVarint(envelope.sequence())
-                        + ByteWriter.sizeOfVarint(unacked),
-                command.bodySize()));
-        out.putByte(foreign ? FOREIGN_SESSION_VERSION : VERSION);
-        out.putLong(envelope.timeMillis());
-        out.putVarint(envelope.sessionId());
-        if (foreign) {
-            out.putVarint(envelope.openedMillis());
-        }
-        out.putVarint(envelope.sequence());
-        out.putVarint(unacked);
-        out.putByte(command.type());
-        command.writeBody(out);
-        return out.finish();
+        return ByteWriter.encode(out -> {
+            out.putByte(foreign ? FOREIGN_SESSION_VERSION : VERSION);
+            out.putLong(envelope.timeMillis()).putVarint(envelope.sessionId());
+            if (foreign) {
+                out.putVarint(envelope.openedMillis());
+            }
+            out.putVarint(envelope.sequence()).putVarint(envelope.sequence() - envelope.ackedBelow());
+            out.put(envelope.command());
+        });
     }
 
     /**
      * Overwrites the time in place, before the bytes are shared with anyone.
      *
-     * @throws MalformedCommandException if these are no bytes of this codec
+     * @throws MalformedMessageException if these are no bytes of this codec
      */
     public static void stampTime(byte[] encoded, long timeMillis) {
         if (encoded.length < TIME_OFFSET + Long.BYTES || !isKnown(encoded[0])) {
-            throw new MalformedCommandException("no envelope of a version that is known");
+            throw new MalformedMessageException("no envelope of a version that is known");
         }
-        ByteWriter.LONG.set(encoded, TIME_OFFSET, timeMillis);
+        ByteBuffer.wrap(encoded).putLong(TIME_OFFSET, timeMillis);
     }
 
     private static boolean isKnown(int version) {
@@ -59,27 +52,17 @@ public final class CommandCodec {
     /**
      * Decodes; the result shares nothing with {@code encoded}.
      *
-     * @throws MalformedCommandException if these are no bytes of this codec
+     * @throws MalformedMessageException if these are no bytes of this codec
      */
     public static Envelope decode(byte[] encoded) {
-        ByteReader in = new ByteReader(encoded);
-        int version = in.getByte();
-        if (!isKnown(version)) {
-            throw new MalformedCommandException(
-                    "envelope of version " + version + ", known are " + VERSION + " and " + FOREIGN_SESSION_VERSION);
-        }
-        try {
+        return ByteReader.decode("envelope", encoded, in -> {
+            int version = in.getVersion(VERSION, FOREIGN_SESSION_VERSION);
             long timeMillis = in.getLong();
             long sessionId = in.getVarint();
             long openedMillis = version == FOREIGN_SESSION_VERSION ? in.getVarint() : 0;
             long sequence = in.getVarint();
             long ackedBelow = sequence - in.getVarint();
-            Envelope envelope =
-                    new Envelope(sessionId, openedMillis, sequence, ackedBelow, timeMillis, Command.read(in));
-            in.expectEnd();
-            return envelope;
-        } catch (IllegalArgumentException e) {
-            throw new MalformedCommandException("envelope with " + e.getMessage(), e);
-        }
+            return new Envelope(sessionId, openedMillis, sequence, ackedBelow, timeMillis, Command.read(in));
+        });
     }
 }

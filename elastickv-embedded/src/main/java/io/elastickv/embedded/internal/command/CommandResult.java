@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.command;
 
-import java.util.ArrayList;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,11 +20,6 @@ public sealed interface CommandResult extends Encodable {
         @Override
         public int type() {
             return 1;
-        }
-
-        @Override
-        public int bodySize() {
-            return 1 + ByteWriter.sizeOfVarint(version) + StoredValue.sizeOfNullable(previous);
         }
 
         @Override
@@ -49,13 +46,8 @@ public sealed interface CommandResult extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(ByteWriter.zigzag(value));
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
-            out.putVarint(ByteWriter.zigzag(value));
+            out.putZigzag(value);
         }
     }
 
@@ -65,14 +57,6 @@ public sealed interface CommandResult extends Encodable {
         public int type() {
             return 3;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /** The sum does not fit into 64 bits; nothing changed. */
@@ -81,14 +65,6 @@ public sealed interface CommandResult extends Encodable {
         public int type() {
             return 4;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /**
@@ -100,11 +76,6 @@ public sealed interface CommandResult extends Encodable {
         @Override
         public int type() {
             return 5;
-        }
-
-        @Override
-        public int bodySize() {
-            return 1;
         }
 
         @Override
@@ -122,11 +93,6 @@ public sealed interface CommandResult extends Encodable {
         @Override
         public int type() {
             return 6;
-        }
-
-        @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(count);
         }
 
         @Override
@@ -148,15 +114,6 @@ public sealed interface CommandResult extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            int size = 1 + ByteWriter.sizeOfVarint(results.size());
-            for (Written result : results) {
-                size = Math.addExact(size, result.bodySize());
-            }
-            return size;
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putBoolean(applied);
             out.putVarint(results.size());
@@ -166,13 +123,7 @@ public sealed interface CommandResult extends Encodable {
         }
 
         static BatchDone read(ByteReader in) {
-            boolean applied = in.getBoolean();
-            int count = in.getCount(3);
-            List<Written> results = new ArrayList<>(count);
-            for (int i = 0; i < count; i++) {
-                results.add(Written.read(in));
-            }
-            return new BatchDone(applied, results);
+            return new BatchDone(in.getBoolean(), in.getList(in.getCount(3), () -> Written.read(in)));
         }
     }
 
@@ -189,11 +140,6 @@ public sealed interface CommandResult extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(sessionId) + ByteWriter.sizeOfVarint(openedMillis);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(sessionId);
             out.putVarint(openedMillis);
@@ -206,14 +152,6 @@ public sealed interface CommandResult extends Encodable {
         public int type() {
             return 9;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /** The result of this sequence is kept no more: this entry was not applied, an earlier one may have been. */
@@ -222,14 +160,6 @@ public sealed interface CommandResult extends Encodable {
         public int type() {
             return 10;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /**
@@ -244,11 +174,6 @@ public sealed interface CommandResult extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(epoch);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(epoch);
         }
@@ -260,14 +185,6 @@ public sealed interface CommandResult extends Encodable {
         public int type() {
             return 12;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /**
@@ -282,11 +199,6 @@ public sealed interface CommandResult extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(bytes);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(bytes);
         }
@@ -298,14 +210,6 @@ public sealed interface CommandResult extends Encodable {
         public int type() {
             return 13;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /**
@@ -317,11 +221,6 @@ public sealed interface CommandResult extends Encodable {
         @Override
         public int type() {
             return 14;
-        }
-
-        @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(index);
         }
 
         @Override
@@ -343,11 +242,6 @@ public sealed interface CommandResult extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(first) + ByteWriter.sizeOfVarint(last);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(first);
             out.putVarint(last);
@@ -359,7 +253,7 @@ public sealed interface CommandResult extends Encodable {
         int type = in.getByte();
         return switch (type) {
             case 1 -> Written.read(in);
-            case 2 -> new Incremented(ByteReader.unzigzag(in.getVarint()));
+            case 2 -> new Incremented(in.getZigzag());
             case 3 -> new NotAnInteger();
             case 4 -> new Overflow();
             case 5 -> new Expired(in.getBoolean());
@@ -373,8 +267,8 @@ public sealed interface CommandResult extends Encodable {
             case 13 -> new Done();
             case 14 -> new ShardSplit(in.getVarint());
             case 16 -> new TooLarge(in.getVarint());
-            case 32 -> new Cleared(in.getInt(ScanPosition.SLOTS - 1), in.getInt(ScanPosition.SLOTS - 1));
-            default -> throw new MalformedCommandException("result of type " + type);
+            case 32 -> new Cleared(Fields.slot(in), Fields.slot(in));
+            default -> throw new MalformedMessageException("result of type " + type);
         };
     }
 }

@@ -1,14 +1,19 @@
 package io.elastickv.embedded.internal.command;
 
-/** Something with a type code and a body of bytes whose size is known before it is written. */
-interface Encodable {
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+
+/** A record that is written as a type code and its fields. */
+interface Encodable extends Writable {
 
     /** What tells the decoder which record follows; never reused. */
     int type();
 
-    /** The exact number of bytes that {@link #writeBody} writes. */
-    int bodySize();
+    /** Writes the fields, if there are any. */
+    default void writeBody(ByteWriter out) {}
 
-    /** Writes the fields. */
-    void writeBody(ByteWriter out);
+    @Override
+    default void writeTo(ByteWriter out) {
+        writeBody(out.putByte(type()));
+    }
 }

@@ -1,5 +1,9 @@
 package io.elastickv.embedded.internal.command;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
+
 /** What a write does to the expiry of its key. */
 public sealed interface ExpiryChange extends Encodable {
 
@@ -15,14 +19,6 @@ public sealed interface ExpiryChange extends Encodable {
         public int type() {
             return 0;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /** The expiry that the key has stays; a new key does not expire. */
@@ -31,14 +27,6 @@ public sealed interface ExpiryChange extends Encodable {
         public int type() {
             return 1;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /**
@@ -61,11 +49,6 @@ public sealed interface ExpiryChange extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(millis);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(millis);
         }
@@ -83,36 +66,20 @@ public sealed interface ExpiryChange extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(ByteWriter.zigzag(epochMillis));
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
-            out.putVarint(ByteWriter.zigzag(epochMillis));
+            out.putZigzag(epochMillis);
         }
     }
 
-    /** The bytes of type and body. */
-    static int sizeOf(ExpiryChange expiry) {
-        return 1 + expiry.bodySize();
-    }
-
-    /** Writes type and body. */
-    static void write(ExpiryChange expiry, ByteWriter out) {
-        out.putByte(expiry.type());
-        expiry.writeBody(out);
-    }
-
-    /** Reads what {@link #write} wrote. */
+    /** Reads type and body. */
     static ExpiryChange read(ByteReader in) {
         int type = in.getByte();
         return switch (type) {
             case 0 -> NEVER;
             case 1 -> KEEP;
             case 2 -> new After(in.getVarint());
-            case 3 -> new At(ByteReader.unzigzag(in.getVarint()));
-            default -> throw new MalformedCommandException("expiry of type " + type);
+            case 3 -> new At(in.getZigzag());
+            default -> throw new MalformedMessageException("expiry of type " + type);
         };
     }
 }

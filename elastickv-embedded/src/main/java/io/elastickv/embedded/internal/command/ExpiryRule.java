@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.command;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+
 /** When a change of expiry takes effect on an existing key. A key without expiry counts as never expiring. */
 public enum ExpiryRule {
     /** Always. */
@@ -26,6 +28,6 @@ public enum ExpiryRule {
     }
 
     static ExpiryRule read(ByteReader in) {
-        return BY_CODE[in.getInt(BY_CODE.length - 1)];
+        return BY_CODE[in.getVarint(BY_CODE.length - 1)];
     }
 }

@@ -1,5 +1,9 @@
 package io.elastickv.embedded.internal.command;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.codec.Writable;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,19 +19,18 @@ import java.util.List;
 public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, List<Session> sessions) {
 
     /** An entry. */
-    public record Entry(byte[] key, StoredValue value) {
-
-        /** About how many bytes it takes here. */
-        public int size() {
-            return ByteWriter.sizeOfBytes(key) + value.size();
+    public record Entry(byte[] key, StoredValue value) implements Writable {
+        @Override
+        public void writeTo(ByteWriter out) {
+            value.write(out.putBytes(key));
         }
     }
 
     /** A result that is remembered. */
-    public record Result(long sequence, CommandResult result) {
-
-        int size() {
-            return ByteWriter.sizeOfVarint(sequence) + 1 + result.bodySize();
+    public record Result(long sequence, CommandResult result) implements Writable {
+        @Override
+        public void writeTo(ByteWriter out) {
+            out.putVarint(sequence).put(result);
         }
     }
 
@@ -39,23 +42,16 @@ public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, 
      * @param floor smaller sequences are forgotten
      * @param results in the order of their sequences
      */
-    public record Session(long id, long lastUseMillis, long floor, List<Result> results) {
-
+    public record Session(long id, long lastUseMillis, long floor, List<Result> results) implements Writable {
         /** Copies the list. */
         public Session {
             results = List.copyOf(results);
         }
 
-        /** About how many bytes it takes here. */
-        public int size() {
-            int size = ByteWriter.sizeOfVarint(id)
-                    + ByteWriter.sizeOfVarint(lastUseMillis)
-                    + ByteWriter.sizeOfVarint(floor)
-                    + ByteWriter.sizeOfVarint(results.size());
-            for (Result result : results) {
-                size = Math.addExact(size, result.size());
-            }
-            return size;
+        @Override
+        public void writeTo(ByteWriter out) {
+            out.putVarint(id).putVarint(lastUseMillis).putVarint(floor);
+            out.putVarint(results.size()).putEach(results, out::put);
         }
     }
 
@@ -65,54 +61,18 @@ public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, 
         sessions = List.copyOf(sessions);
     }
 
-    int size() {
-        int size = ByteWriter.sizeOfVarint(logTimeMillis)
-                + ByteWriter.sizeOfVarint(versionFloor)
-                + ByteWriter.sizeOfVarint(entries.size())
-                + ByteWriter.sizeOfVarint(sessions.size());
-        for (Entry entry : entries) {
-            size = Math.addExact(size, entry.size());
-        }
-        for (Session session : sessions) {
-            size = Math.addExact(size, session.size());
-        }
-        return size;
-    }
-
     void write(ByteWriter out) {
-        out.putVarint(logTimeMillis);
-        out.putVarint(versionFloor);
-        out.putVarint(entries.size());
-        for (Entry entry : entries) {
-            out.putBytes(entry.key());
-            entry.value().write(out);
-        }
-        out.putVarint(sessions.size());
-        for (Session session : sessions) {
-            out.putVarint(session.id());
-            out.putVarint(session.lastUseMillis());
-            out.putVarint(session.floor());
-            out.putVarint(session.results().size());
-            for (Result result : session.results()) {
-                out.putVarint(result.sequence());
-                out.putByte(result.result().type());
-                result.result().writeBody(out);
-            }
-        }
+        out.putVarint(logTimeMillis).putVarint(versionFloor);
+        out.putVarint(entries.size()).putEach(entries, out::put);
+        out.putVarint(sessions.size()).putEach(sessions, out::put);
     }
 
     static Piece read(ByteReader in) {
-        long logTimeMillis = in.getVarint();
-        long versionFloor = in.getVarint();
-        List<Entry> entries = new ArrayList<>();
-        for (int count = in.getCount(4); count > 0; count--) {
-            entries.add(new Entry(in.getKey(), StoredValue.read(in)));
-        }
-        List<Session> sessions = new ArrayList<>();
-        for (int count = in.getCount(4); count > 0; count--) {
-            sessions.add(readSession(in));
-        }
-        return new Piece(logTimeMillis, versionFloor, entries, sessions);
+        return new Piece(
+                in.getVarint(),
+                in.getVarint(),
+                in.getList(in.getCount(4), () -> new Entry(Fields.key(in), StoredValue.read(in))),
+                in.getList(in.getCount(4), () -> readSession(in)));
     }
 
     private static Session readSession(ByteReader in) {
@@ -124,7 +84,7 @@ public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, 
         for (int count = in.getCount(2); count > 0; count--) {
             long sequence = in.getVarint();
             if (sequence < least) {
-                throw new MalformedCommandException("results of session " + id + " are out of order");
+                throw new MalformedMessageException("results of session " + id + " are out of order");
             }
             least = sequence + 1;
             results.add(new Result(sequence, CommandResult.read(in)));

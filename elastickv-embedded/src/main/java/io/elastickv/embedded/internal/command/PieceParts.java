@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.command;
 
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,7 +26,7 @@ public final class PieceParts {
     public static List<Piece> of(Piece whole, int mostBytes) {
         PieceParts division = new PieceParts(whole, mostBytes);
         for (Piece.Entry entry : whole.entries()) {
-            division.makeRoom(entry.size());
+            division.makeRoom(ByteWriter.sizeOf(entry));
             division.entries.add(entry);
         }
         whole.sessions().forEach(division::add);
@@ -36,15 +37,15 @@ public final class PieceParts {
     private void add(Piece.Session session) {
         List<Piece.Result> results = new ArrayList<>();
         for (Piece.Result result : session.results()) {
-            if (isFullWith(result.size()) && !results.isEmpty()) {
+            if (isFullWith(ByteWriter.sizeOf(result)) && !results.isEmpty()) {
                 sessions.add(with(session, results));
                 results = new ArrayList<>();
             }
-            makeRoom(result.size());
+            makeRoom(ByteWriter.sizeOf(result));
             results.add(result);
         }
         if (results.isEmpty()) {
-            makeRoom(session.size());
+            makeRoom(ByteWriter.sizeOf(session));
         }
         sessions.add(with(session, results));
     }

@@ -1,5 +1,9 @@
 package io.elastickv.embedded.internal.command;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
+
 /** What must be true of a key, at the moment of apply, for a write to take effect. */
 public sealed interface Precondition extends Encodable {
 
@@ -18,14 +22,6 @@ public sealed interface Precondition extends Encodable {
         public int type() {
             return 0;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /** The key does not exist. */
@@ -34,14 +30,6 @@ public sealed interface Precondition extends Encodable {
         public int type() {
             return 1;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /** The key exists. */
@@ -50,14 +38,6 @@ public sealed interface Precondition extends Encodable {
         public int type() {
             return 2;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /**
@@ -69,11 +49,6 @@ public sealed interface Precondition extends Encodable {
         @Override
         public int type() {
             return 3;
-        }
-
-        @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(version);
         }
 
         @Override
@@ -100,11 +75,6 @@ public sealed interface Precondition extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfBytes(value);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putBytes(value);
         }
@@ -123,29 +93,13 @@ public sealed interface Precondition extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(version) + ByteWriter.sizeOfVarint(expiresAtMillis);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(version);
             out.putVarint(expiresAtMillis);
         }
     }
 
-    /** The bytes of type and body. */
-    static int sizeOf(Precondition condition) {
-        return 1 + condition.bodySize();
-    }
-
-    /** Writes type and body. */
-    static void write(Precondition condition, ByteWriter out) {
-        out.putByte(condition.type());
-        condition.writeBody(out);
-    }
-
-    /** Reads what {@link #write} wrote. */
+    /** Reads type and body. */
     static Precondition read(ByteReader in) {
         int type = in.getByte();
         return switch (type) {
@@ -153,9 +107,9 @@ public sealed interface Precondition extends Encodable {
             case 1 -> ABSENT;
             case 2 -> PRESENT;
             case 3 -> new VersionIs(in.getVarint());
-            case 4 -> new ValueIs(in.getValue());
+            case 4 -> new ValueIs(Fields.value(in));
             case 5 -> new Unchanged(in.getVarint(), in.getVarint());
-            default -> throw new MalformedCommandException("precondition of type " + type);
+            default -> throw new MalformedMessageException("precondition of type " + type);
         };
     }
 }

@@ -1,5 +1,8 @@
 package io.elastickv.embedded.internal.command;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.List;
 
 /** A read of a shard's state. It is in no log; it travels between nodes when the asker has no replica. */
@@ -23,11 +26,6 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfBytes(key);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putBytes(key);
         }
@@ -48,11 +46,6 @@ public sealed interface Query extends Encodable {
         @Override
         public int type() {
             return 2;
-        }
-
-        @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfBytes(key);
         }
 
         @Override
@@ -80,13 +73,8 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfList(keys);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
-            out.putList(keys);
+            Fields.putKeys(out, keys);
         }
     }
 
@@ -111,11 +99,6 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return Long.BYTES + ByteWriter.sizeOfVarint(limit);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putLong(cursor);
             out.putVarint(limit);
@@ -128,14 +111,6 @@ public sealed interface Query extends Encodable {
         public int type() {
             return 5;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /**
@@ -153,11 +128,6 @@ public sealed interface Query extends Encodable {
         @Override
         public int type() {
             return 6;
-        }
-
-        @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(slot);
         }
 
         @Override
@@ -186,11 +156,6 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(slot) + ByteWriter.sizeOfVarint(limit);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(slot);
             out.putVarint(limit);
@@ -206,11 +171,6 @@ public sealed interface Query extends Encodable {
         @Override
         public int type() {
             return 8;
-        }
-
-        @Override
-        public int bodySize() {
-            return Long.BYTES;
         }
 
         @Override
@@ -243,23 +203,9 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(first) + ByteWriter.sizeOfVarint(last);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(first);
             out.putVarint(last);
-        }
-
-        static CountSlots read(ByteReader in) {
-            int first = in.getInt(ScanPosition.SLOTS - 1);
-            int last = in.getInt(ScanPosition.SLOTS - 1);
-            if (first > last) {
-                throw new MalformedCommandException("slots " + first + " to " + last);
-            }
-            return new CountSlots(first, last);
         }
     }
 
@@ -279,16 +225,16 @@ public sealed interface Query extends Encodable {
     static Query read(ByteReader in) {
         int type = in.getByte();
         return switch (type) {
-            case 1 -> new Get(in.getKey());
-            case 2 -> new Describe(in.getKey());
-            case 3 -> new GetMany(in.getKeys());
-            case 4 -> new Scan(in.getLong(), in.getInt(Integer.MAX_VALUE));
+            case 1 -> new Get(Fields.key(in));
+            case 2 -> new Describe(Fields.key(in));
+            case 3 -> new GetMany(Fields.keys(in));
+            case 4 -> new Scan(in.getLong(), in.getVarint(Integer.MAX_VALUE));
             case 5 -> new Size();
-            case 6 -> new SlotSize(in.getInt(ScanPosition.SLOTS - 1));
-            case 7 -> new SlotKeys(in.getInt(ScanPosition.SLOTS - 1), in.getInt(Integer.MAX_VALUE));
+            case 6 -> new SlotSize(Fields.slot(in));
+            case 7 -> new SlotKeys(Fields.slot(in), in.getVarint(Integer.MAX_VALUE));
             case 8 -> new RandomKey(in.getLong());
-            case 9 -> CountSlots.read(in);
-            default -> throw new MalformedCommandException("query of type " + type);
+            case 9 -> new CountSlots(Fields.slot(in), Fields.slot(in));
+            default -> throw new MalformedMessageException("query of type " + type);
         };
     }
 }

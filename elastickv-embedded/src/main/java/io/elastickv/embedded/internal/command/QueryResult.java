@@ -1,5 +1,8 @@
 package io.elastickv.embedded.internal.command;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,11 +19,6 @@ public sealed interface QueryResult extends Encodable {
         @Override
         public int type() {
             return 1;
-        }
-
-        @Override
-        public int bodySize() {
-            return StoredValue.sizeOfNullable(value);
         }
 
         @Override
@@ -46,15 +44,6 @@ public sealed interface QueryResult extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return 1
-                    + ByteWriter.sizeOfVarint(version)
-                    + ByteWriter.sizeOfVarint(valueLength)
-                    + ByteWriter.sizeOfVarint(expiresAtMillis)
-                    + ByteWriter.sizeOfVarint(timeToLiveMillis);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putBoolean(exists);
             out.putVarint(version);
@@ -67,7 +56,7 @@ public sealed interface QueryResult extends Encodable {
             return new Described(
                     in.getBoolean(),
                     in.getVarint(),
-                    in.getInt(CommandLimits.MAX_VALUE_BYTES),
+                    in.getVarint(CommandLimits.MAX_VALUE_BYTES),
                     in.getVarint(),
                     in.getVarint());
         }
@@ -83,15 +72,6 @@ public sealed interface QueryResult extends Encodable {
         @Override
         public int type() {
             return 3;
-        }
-
-        @Override
-        public int bodySize() {
-            int size = 1 + ByteWriter.sizeOfVarint(values.size());
-            for (StoredValue value : values) {
-                size = Math.addExact(size, StoredValue.sizeOfNullable(value));
-            }
-            return size;
         }
 
         @Override
@@ -128,13 +108,8 @@ public sealed interface QueryResult extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfList(keys) + Long.BYTES;
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
-            out.putList(keys);
+            Fields.putKeys(out, keys);
             out.putLong(nextCursor);
         }
     }
@@ -148,11 +123,6 @@ public sealed interface QueryResult extends Encodable {
         @Override
         public int type() {
             return 5;
-        }
-
-        @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(count);
         }
 
         @Override
@@ -173,13 +143,8 @@ public sealed interface QueryResult extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfList(keys);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
-            out.putList(keys);
+            Fields.putKeys(out, keys);
         }
     }
 
@@ -192,11 +157,6 @@ public sealed interface QueryResult extends Encodable {
         @Override
         public int type() {
             return 7;
-        }
-
-        @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(epoch);
         }
 
         @Override
@@ -218,11 +178,6 @@ public sealed interface QueryResult extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(millis);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(millis);
         }
@@ -241,11 +196,6 @@ public sealed interface QueryResult extends Encodable {
         }
 
         @Override
-        public int bodySize() {
-            return ByteWriter.sizeOfVarint(count) + ByteWriter.sizeOfVarint(last);
-        }
-
-        @Override
         public void writeBody(ByteWriter out) {
             out.putVarint(count);
             out.putVarint(last);
@@ -258,14 +208,6 @@ public sealed interface QueryResult extends Encodable {
         public int type() {
             return 10;
         }
-
-        @Override
-        public int bodySize() {
-            return 0;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {}
     }
 
     /** Reads type and body. */
@@ -275,14 +217,14 @@ public sealed interface QueryResult extends Encodable {
             case 1 -> new Value(StoredValue.readNullable(in));
             case 2 -> Described.read(in);
             case 3 -> Values.read(in);
-            case 4 -> new Page(in.getKeys(), in.getLong());
+            case 4 -> new Page(Fields.keys(in), in.getLong());
             case 5 -> new Count(in.getVarint());
-            case 6 -> new Keys(in.getKeys());
+            case 6 -> new Keys(Fields.keys(in));
             case 7 -> new WrongShard(in.getVarint());
             case 8 -> new NeedsTime(in.getVarint());
-            case 9 -> new Counted(in.getVarint(), in.getInt(ScanPosition.SLOTS - 1));
+            case 9 -> new Counted(in.getVarint(), Fields.slot(in));
             case 10 -> new TooLarge();
-            default -> throw new MalformedCommandException("query result of type " + type);
+            default -> throw new MalformedMessageException("query result of type " + type);
         };
     }
 }

@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.command;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,12 +13,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record StoredValue(byte[] value, long version, long expiresAtMillis) {
 
-    int size() {
-        return ByteWriter.sizeOfBytes(value)
-                + ByteWriter.sizeOfVarint(version)
-                + ByteWriter.sizeOfVarint(expiresAtMillis);
-    }
-
     void write(ByteWriter out) {
         out.putBytes(value);
         out.putVarint(version);
@@ -24,11 +20,7 @@ public record StoredValue(byte[] value, long version, long expiresAtMillis) {
     }
 
     static StoredValue read(ByteReader in) {
-        return new StoredValue(in.getValue(), in.getVarint(), in.getVarint());
-    }
-
-    static int sizeOfNullable(@Nullable StoredValue value) {
-        return value == null ? 1 : 1 + value.size();
+        return new StoredValue(Fields.value(in), in.getVarint(), in.getVarint());
     }
 
     static void writeNullable(@Nullable StoredValue value, ByteWriter out) {

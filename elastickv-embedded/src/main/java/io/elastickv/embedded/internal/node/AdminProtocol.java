@@ -1,13 +1,8 @@
 package io.elastickv.embedded.internal.node;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -98,18 +93,11 @@ final class AdminProtocol {
     record Request(Kind kind, List<String> arguments) {
 
         byte[] encode() {
-            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-            try (DataOutputStream out = new DataOutputStream(bytes)) {
-                out.writeByte(VERSION);
-                out.writeByte(kind.code);
-                out.writeByte(arguments.size());
-                for (String argument : arguments) {
-                    out.writeUTF(argument);
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-            return bytes.toByteArray();
+            return ByteWriter.encode(out -> {
+                out.putByte(VERSION);
+                out.putByte(kind.code);
+                out.putByte(arguments.size()).putEach(arguments, out::putText);
+            });
         }
 
         /**
@@ -118,23 +106,12 @@ final class AdminProtocol {
          * @throws IllegalArgumentException if the bytes are malformed or of another version
          */
         static Request decode(ByteBuffer buffer) {
-            byte[] bytes = new byte[buffer.remaining()];
-            buffer.get(bytes);
-            try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-                int version = in.readUnsignedByte();
-                if (version != VERSION) {
-                    throw new IllegalArgumentException("a request of version " + version + ", this node speaks "
-                            + VERSION + ": run the same version of the library on all nodes");
-                }
-                Kind kind = Kind.ofCode(in.readUnsignedByte());
-                List<String> arguments = new ArrayList<>();
-                for (int count = in.readUnsignedByte(); count > 0; count--) {
-                    arguments.add(in.readUTF());
-                }
+            return ByteReader.decodeNext("a request", buffer, in -> {
+                in.expectVersion(VERSION);
+                Kind kind = Kind.ofCode(in.getByte());
+                List<String> arguments = in.getList(in.getByte(), in::getText);
                 return new Request(kind, List.copyOf(arguments));
-            } catch (IOException e) {
-                throw new IllegalArgumentException("a request is cut short", e);
-            }
+            });
         }
     }
 
@@ -149,25 +126,16 @@ final class AdminProtocol {
         }
 
         byte[] encode() {
-            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-            try (DataOutputStream out = new DataOutputStream(bytes)) {
-                out.writeByte(state.code);
-                out.writeUTF(text.length() > 8000 ? text.substring(0, 8000) : text);
-                out.write(body);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-            return bytes.toByteArray();
+            return ByteWriter.encode(out -> {
+                out.putByte(state.code);
+                out.putText(text.length() > 8000 ? text.substring(0, 8000) : text);
+                out.putRaw(body);
+            });
         }
 
         static Answer decode(ByteBuffer buffer) {
-            byte[] bytes = new byte[buffer.remaining()];
-            buffer.get(bytes);
-            try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-                return new Answer(State.ofCode(in.readUnsignedByte()), in.readUTF(), in.readAllBytes());
-            } catch (IOException e) {
-                throw new IllegalArgumentException("an answer is cut short", e);
-            }
+            return ByteReader.decodeNext(
+                    "an answer", buffer, in -> new Answer(State.ofCode(in.getByte()), in.getText(), in.getRest()));
         }
     }
 

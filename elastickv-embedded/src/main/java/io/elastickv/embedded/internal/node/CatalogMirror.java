@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.placement.CatalogDelta;
 import io.elastickv.embedded.internal.placement.CatalogState;
 import io.elastickv.embedded.internal.transport.NodeRpc;
@@ -155,7 +156,7 @@ final class CatalogMirror {
         if (revision <= present.revision() || node.equals(self) || !asking.add(node)) {
             return;
         }
-        byte[] request = ByteBuffer.allocate(8).putLong(present.revision()).array();
+        byte[] request = ByteWriter.encode(out -> out.putLong(present.revision()));
         questions.since(node, request, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {

@@ -3,6 +3,8 @@ package io.elastickv.embedded.internal.node;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.ReplicaInfo;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
@@ -13,15 +15,9 @@ import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.embedded.internal.transport.RpcHandler;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -128,34 +124,31 @@ final class ControlProtocol {
     /** Asks {@code leader} for the progress of the replicas; null if it does not lead or does not answer. */
     @Nullable
     List<ReplicaInfo> replication(String leader, int shard, long deadlineNanos) {
-        byte[] request = ByteBuffer.allocate(4).putInt(shard).array();
+        byte[] request = ByteWriter.encode(out -> out.putInt(shard));
         byte[] answer = ask(leader, METHOD_REPLICATION, request, deadlineNanos);
         if (answer == null || answer.length == 0 || answer[0] == 0) {
             return null;
         }
-        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(answer, 1, answer.length - 1))) {
-            int count = in.readUnsignedShort();
-            List<ReplicaInfo> replicas = new ArrayList<>();
-            for (int i = 0; i < count; i++) {
-                replicas.add(new ReplicaInfo(
-                        in.readUTF(),
-                        in.readBoolean(),
-                        in.readBoolean(),
-                        in.readLong(),
-                        in.readLong(),
-                        Duration.ofNanos(Math.max(0, in.readLong()))));
-            }
-            return List.copyOf(replicas);
-        } catch (IOException e) {
-            throw new UncheckedIOException("the answer of node " + leader + " is cut short", e);
-        }
+        return ByteReader.decodeNext(
+                "the answer of node " + leader,
+                ByteBuffer.wrap(answer).position(1),
+                in -> List.copyOf(in.getList(in.getShort(), () -> readReplica(in))));
+    }
+
+    private static ReplicaInfo readReplica(ByteReader in) {
+        return new ReplicaInfo(
+                in.getText(),
+                in.getBoolean(),
+                in.getBoolean(),
+                in.getLong(),
+                in.getLong(),
+                Duration.ofNanos(Math.max(0, in.getLong())));
     }
 
     /** Asks {@code leader} to hand the leadership to {@code target}; whether it leads and will try. */
     boolean transfer(String leader, int shard, String target, long deadlineNanos) {
         byte[] name = target.getBytes(UTF_8);
-        byte[] request =
-                ByteBuffer.allocate(4 + name.length).putInt(shard).put(name).array();
+        byte[] request = ByteWriter.encode(out -> out.putInt(shard).putRaw(name));
         byte[] answer = ask(leader, METHOD_TRANSFER, request, deadlineNanos);
         return answer != null && answer.length == 1 && answer[0] == 1;
     }
@@ -191,15 +184,14 @@ final class ControlProtocol {
 
     /** Asks {@code leader} what a shard owns, linearizably; null if it does not lead or does not answer. */
     OwnershipProtocol.@Nullable Owned ownership(String leader, int shard, long deadlineNanos) {
-        byte[] request = ByteBuffer.allocate(4).putInt(shard).array();
+        byte[] request = ByteWriter.encode(out -> out.putInt(shard));
         byte[] answer = ask(leader, OwnershipProtocol.METHOD_OWNERSHIP, request, deadlineNanos);
         return answer == null || answer.length == 0 ? null : OwnershipProtocol.Owned.decode(answer);
     }
 
     /** Asks {@code leader} how far a shard's first slots fit into a piece: the text is the last of them if it is done. */
     ReplicaProtocol.@Nullable Changed measure(String leader, int shard, int first, long deadlineNanos) {
-        byte[] request =
-                ByteBuffer.allocate(6).putInt(shard).putShort((short) first).array();
+        byte[] request = ByteWriter.encode(out -> out.putInt(shard).putShort(first));
         return changed(ask(leader, OwnershipProtocol.METHOD_MEASURE, request, deadlineNanos));
     }
 
@@ -218,7 +210,7 @@ final class ControlProtocol {
 
     /** Asks {@code leader} to delete what its shard gave away in {@code epoch}; null if it does not answer. */
     ReplicaProtocol.@Nullable Changed drop(String leader, int shard, long epoch, long deadlineNanos) {
-        byte[] request = ByteBuffer.allocate(12).putInt(shard).putLong(epoch).array();
+        byte[] request = ByteWriter.encode(out -> out.putInt(shard).putLong(epoch));
         return changed(ask(leader, OwnershipProtocol.METHOD_DROP, request, deadlineNanos));
     }
 
@@ -230,17 +222,14 @@ final class ControlProtocol {
      */
     ReplicaProtocol.@Nullable Changed fence(
             String leader, int shard, long expectedEpoch, long epoch, long deadlineNanos) {
-        byte[] request = ByteBuffer.allocate(20)
-                .putInt(shard)
-                .putLong(expectedEpoch)
-                .putLong(epoch)
-                .array();
+        byte[] request = ByteWriter.encode(
+                out -> out.putInt(shard).putLong(expectedEpoch).putLong(epoch));
         return changed(ask(leader, OwnershipProtocol.METHOD_FENCE, request, deadlineNanos));
     }
 
     /** Asks {@code node} to delete its replica of a shard that is gone, for good; null if it does not answer. */
     ReplicaProtocol.@Nullable Changed removeShard(String node, int shard, long deadlineNanos) {
-        byte[] request = ByteBuffer.allocate(4).putInt(shard).array();
+        byte[] request = ByteWriter.encode(out -> out.putInt(shard));
         return changed(ask(node, OwnershipProtocol.METHOD_REMOVE, request, deadlineNanos));
     }
 
@@ -301,29 +290,25 @@ final class ControlProtocol {
         if (status.role() != Role.LEADER) {
             return NO;
         }
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            List<PeerProgress> progress = group.progress();
-            out.writeByte(1);
-            out.writeShort(progress.size() + 1);
-            out.writeUTF(self);
-            out.writeBoolean(true);
-            out.writeBoolean(true);
-            out.writeLong(status.lastIndex());
-            out.writeLong(status.commitIndex());
-            out.writeLong(0);
+        List<PeerProgress> progress = group.progress();
+        return ByteWriter.encode(out -> {
+            out.putByte(1);
+            out.putShort(progress.size() + 1);
+            out.putText(self);
+            out.putBoolean(true);
+            out.putBoolean(true);
+            out.putLong(status.lastIndex());
+            out.putLong(status.commitIndex());
+            out.putLong(0);
             for (PeerProgress peer : progress) {
-                out.writeUTF(MemberId.node(peer.peer()));
-                out.writeBoolean(false);
-                out.writeBoolean(peer.voter());
-                out.writeLong(kept(peer, changes.isLost(peer.peer()), status.commitIndex()));
-                out.writeLong(status.commitIndex());
-                out.writeLong(nowNanos - peer.lastContactNanos());
+                out.putText(MemberId.node(peer.peer()));
+                out.putBoolean(false);
+                out.putBoolean(peer.voter());
+                out.putLong(kept(peer, changes.isLost(peer.peer()), status.commitIndex()));
+                out.putLong(status.commitIndex());
+                out.putLong(nowNanos - peer.lastContactNanos());
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        });
     }
 
     /**
@@ -365,7 +350,7 @@ final class ControlProtocol {
             return;
         }
         // Its log is known here, but not how much of that it has applied: before it has it can serve nobody.
-        byte[] request = ByteBuffer.allocate(4).putInt(shard.group().groupId()).array();
+        byte[] request = ByteWriter.encode(out -> out.putInt(shard.group().groupId()));
         calls.call(target, METHOD_APPLIED, request, APPLIED_TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
@@ -386,6 +371,6 @@ final class ControlProtocol {
         ShardHost shard = payload.remaining() == 4 ? shards.get(payload.getInt()) : null;
         ReplicaStatus status = shard == null ? null : shard.group().status();
         long applied = refusing || status == null || status.failed() || status.stateLost() ? -1 : status.appliedIndex();
-        responder.reply(ByteBuffer.allocate(Long.BYTES).putLong(applied).array());
+        responder.reply(ByteWriter.encode(out -> out.putLong(applied)));
     }
 }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.PlanInfo;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.node.AdminProtocol.State;
 import io.elastickv.embedded.internal.placement.Catalog;
@@ -17,7 +18,6 @@ import io.elastickv.embedded.internal.placement.plan.Plan;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.transport.NodeRpc;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -209,10 +209,7 @@ final class DriverHost implements AutoCloseable {
         publish();
         byte[] body = switch (request.kind()) {
             case JOIN -> driver.state().since(CatalogState.EMPTY).encode();
-            case DRAIN ->
-                ByteBuffer.allocate(Long.BYTES)
-                        .putLong(driver.state().revision())
-                        .array();
+            case DRAIN -> ByteWriter.encode(out -> out.putLong(driver.state().revision()));
             default -> new byte[0];
         };
         return new AdminProtocol.Answer(State.DONE, Long.toString(operation), body);

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -38,7 +39,7 @@ final class GoneShards {
             return;
         }
         LOG.debug("node {}: node {} has a replica of shard {}, which is gone for good", self, node, shard);
-        byte[] request = ByteBuffer.allocate(4).putInt(shard).array();
+        byte[] request = ByteWriter.encode(out -> out.putInt(shard));
         calls.call(node, OwnershipProtocol.METHOD_REMOVE, request, TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {

@@ -1,15 +1,10 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -49,24 +44,17 @@ record Hello(
     }
 
     byte[] encode() {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(VERSION);
-            out.writeUTF(name);
-            out.writeUTF(nodeId);
-            out.writeBoolean(storageless);
-            out.writeUTF(address.toString());
-            out.writeInt(shards);
-            out.writeInt(replicationFactor);
-            out.writeShort(seeds.size());
-            for (String seed : seeds) {
-                out.writeUTF(seed);
-            }
-            out.writeUTF(layout == null ? "" : layout.toText());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        return ByteWriter.encode(out -> {
+            out.putByte(VERSION);
+            out.putText(name);
+            out.putText(nodeId);
+            out.putBoolean(storageless);
+            out.putText(address.toString());
+            out.putInt(shards);
+            out.putInt(replicationFactor);
+            out.putShort(seeds.size()).putEach(seeds, out::putText);
+            out.putText(layout == null ? "" : layout.toText());
+        });
     }
 
     /**
@@ -75,29 +63,20 @@ record Hello(
      * @throws IllegalArgumentException if the bytes are malformed or of another version
      */
     static Hello decode(ByteBuffer buffer) {
-        byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(bytes);
-        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            int version = in.readUnsignedByte();
-            if (version != VERSION) {
-                throw new IllegalArgumentException("hello of version " + version + ", this node speaks " + VERSION
-                        + ": run the same version of the library on all nodes");
-            }
-            String name = in.readUTF();
-            String nodeId = in.readUTF();
-            boolean storageless = in.readBoolean();
-            PeerAddress address = PeerAddress.parse(in.readUTF());
-            int shards = in.readInt();
-            int replicationFactor = in.readInt();
-            int count = in.readUnsignedShort();
+        return ByteReader.decodeNext("hello", buffer, in -> {
+            in.expectVersion(VERSION);
+            String name = in.getText();
+            String nodeId = in.getText();
+            boolean storageless = in.getBoolean();
+            PeerAddress address = PeerAddress.parse(in.getText());
+            int shards = in.getInt();
+            int replicationFactor = in.getInt();
+            int count = in.getShort();
             if (count > MAX_SEEDS) {
-                throw new IllegalArgumentException("hello with " + count + " seeds");
+                throw new IllegalArgumentException(count + " seeds are too many");
             }
-            List<String> seeds = new ArrayList<>(count);
-            for (int i = 0; i < count; i++) {
-                seeds.add(in.readUTF());
-            }
-            String layout = in.readUTF();
+            List<String> seeds = in.getList(count, in::getText);
+            String layout = in.getText();
             return new Hello(
                     name,
                     nodeId,
@@ -107,8 +86,6 @@ record Hello(
                     replicationFactor,
                     List.copyOf(seeds),
                     layout.isEmpty() ? null : ClusterLayout.ofText(layout));
-        } catch (IOException e) {
-            throw new IllegalArgumentException("hello is cut short", e);
-        }
+        });
     }
 }

@@ -2,14 +2,10 @@ package io.elastickv.embedded.internal.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
 /**
@@ -36,18 +32,14 @@ final class JoinProtocol {
         }
 
         byte[] encode() {
-            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-            try (DataOutputStream out = new DataOutputStream(bytes)) {
-                out.writeByte(VERSION);
-                out.writeUTF(name);
-                out.writeUTF(nodeId);
-                out.writeUTF(address.toString());
-                out.writeUTF(zone);
-                out.writeShort(this.version);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-            return bytes.toByteArray();
+            return ByteWriter.encode(out -> {
+                out.putByte(VERSION);
+                out.putText(name);
+                out.putText(nodeId);
+                out.putText(address.toString());
+                out.putText(zone);
+                out.putShort(this.version);
+            });
         }
 
         /**
@@ -56,23 +48,15 @@ final class JoinProtocol {
          * @throws IllegalArgumentException if the bytes are malformed or of another version
          */
         static Join decode(ByteBuffer buffer) {
-            byte[] bytes = new byte[buffer.remaining()];
-            buffer.get(bytes);
-            try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-                int version = in.readUnsignedByte();
-                if (version != VERSION) {
-                    throw new IllegalArgumentException("a join of version " + version + ", this node speaks " + VERSION
-                            + ": run the same version of the library on all nodes");
-                }
+            return ByteReader.decodeNext("a join", buffer, in -> {
+                in.expectVersion(VERSION);
                 return new Join(
-                        in.readUTF(),
-                        in.readUTF(),
-                        PeerAddress.parse(in.readUTF()),
-                        in.readUTF(),
-                        in.available() > 0 ? in.readUnsignedShort() : ClusterVersion.FIRST);
-            } catch (IOException e) {
-                throw new IllegalArgumentException("a join is cut short", e);
-            }
+                        in.getText(),
+                        in.getText(),
+                        PeerAddress.parse(in.getText()),
+                        in.getText(),
+                        in.hasRemaining() ? in.getShort() : ClusterVersion.FIRST);
+            });
         }
     }
 
@@ -106,10 +90,7 @@ final class JoinProtocol {
 
         byte[] encode() {
             byte[] utf8 = text.getBytes(UTF_8);
-            return ByteBuffer.allocate(1 + utf8.length)
-                    .put((byte) state.code)
-                    .put(utf8)
-                    .array();
+            return ByteWriter.encode(out -> out.putByte(state.code).putRaw(utf8));
         }
 
         static Joined decode(ByteBuffer buffer) {

@@ -1,17 +1,11 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.placement.Succession;
 import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.raft.core.MalformedMessageException;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -70,42 +64,38 @@ record NodeStatus(
     private static final byte[] UNCHANGED = {};
 
     byte[] encode() {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(VERSION);
-            out.writeUTF(address);
-            out.writeUTF(nodeId);
-            out.writeBoolean(storageless);
-            out.writeUTF(zone);
-            out.writeLong(catalogRevision);
-            out.writeShort(attributes.size());
+        return ByteWriter.encode(out -> {
+            out.putByte(VERSION);
+            out.putText(address);
+            out.putText(nodeId);
+            out.putBoolean(storageless);
+            out.putText(zone);
+            out.putLong(catalogRevision);
+            out.putShort(attributes.size());
             for (Map.Entry<String, String> attribute : attributes.entrySet()) {
-                out.writeUTF(attribute.getKey());
-                out.writeUTF(attribute.getValue());
+                out.putText(attribute.getKey());
+                out.putText(attribute.getValue());
             }
-            out.writeShort(successions.size());
+            out.putShort(successions.size());
             for (Succession succession : successions) {
-                out.writeUTF(succession.node());
-                out.writeLong(succession.since());
-                out.writeUTF(succession.nodeId());
+                out.putText(succession.node());
+                out.putLong(succession.since());
+                out.putText(succession.nodeId());
             }
-            out.writeShort(shards.size());
+            out.putShort(shards.size());
             for (Map.Entry<Integer, Shard> entry : shards.entrySet()) {
                 Shard shard = entry.getValue();
                 Configuration members = shard.configuration();
                 byte[] configuration = members == null ? UNCHANGED : members.encode();
-                out.writeInt(entry.getKey());
-                out.writeLong(shard.term());
-                out.writeBoolean(shard.leads());
-                out.writeShort(configuration.length);
-                out.write(configuration);
+                out.putInt(entry.getKey());
+                out.putLong(shard.term());
+                out.putBoolean(shard.leads());
+                out.putShort(configuration.length);
+                out.putRaw(configuration);
             }
-            out.writeShort(this.version);
-            out.writeLong(clockMillis);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+            out.putShort(this.version);
+            out.putLong(clockMillis);
+        });
     }
 
     /**
@@ -114,33 +104,25 @@ record NodeStatus(
      * @throws IllegalArgumentException if the bytes are malformed or of another version
      */
     static NodeStatus decode(ByteBuffer buffer) {
-        byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(bytes);
-        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            int version = in.readUnsignedByte();
-            if (version != VERSION) {
-                throw new IllegalArgumentException("status of version " + version + ", this node speaks " + VERSION
-                        + ": run the same version of the library on all nodes");
-            }
-            String address = in.readUTF();
-            String nodeId = in.readUTF();
-            boolean storageless = in.readBoolean();
-            String zone = in.readUTF();
-            long catalogRevision = in.readLong();
+        return ByteReader.decodeNext("status", buffer, in -> {
+            in.expectVersion(VERSION);
+            String address = in.getText();
+            String nodeId = in.getText();
+            boolean storageless = in.getBoolean();
+            String zone = in.getText();
+            long catalogRevision = in.getLong();
             Map<String, String> attributes = new TreeMap<>();
-            for (int count = in.readUnsignedShort(); count > 0; count--) {
-                attributes.put(in.readUTF(), in.readUTF());
+            for (int count = in.getShort(); count > 0; count--) {
+                attributes.put(in.getText(), in.getText());
             }
-            List<Succession> successions = new ArrayList<>();
-            for (int count = in.readUnsignedShort(); count > 0; count--) {
-                successions.add(new Succession(in.readUTF(), in.readLong(), in.readUTF()));
-            }
+            List<Succession> successions =
+                    in.getList(in.getShort(), () -> new Succession(in.getText(), in.getLong(), in.getText()));
             Map<Integer, Shard> shards = new TreeMap<>();
-            for (int count = in.readUnsignedShort(); count > 0; count--) {
-                shards.put(in.readInt(), decodeShard(in));
+            for (int count = in.getShort(); count > 0; count--) {
+                shards.put(in.getInt(), decodeShard(in));
             }
-            int understands = in.available() > 0 ? in.readUnsignedShort() : ClusterVersion.FIRST;
-            long clockMillis = in.available() > 0 ? in.readLong() : NO_CLOCK;
+            int understands = in.hasRemaining() ? in.getShort() : ClusterVersion.FIRST;
+            long clockMillis = in.hasRemaining() ? in.getLong() : NO_CLOCK;
             return new NodeStatus(
                     address,
                     nodeId,
@@ -152,16 +134,13 @@ record NodeStatus(
                     shards,
                     understands,
                     clockMillis);
-        } catch (IOException | MalformedMessageException e) {
-            throw new IllegalArgumentException("status is damaged or cut short", e);
-        }
+        });
     }
 
-    private static Shard decodeShard(DataInputStream in) throws IOException {
-        long term = in.readLong();
-        boolean leads = in.readBoolean();
-        byte[] configuration = new byte[in.readUnsignedShort()];
-        in.readFully(configuration);
+    private static Shard decodeShard(ByteReader in) {
+        long term = in.getLong();
+        boolean leads = in.getBoolean();
+        byte[] configuration = in.getRaw(in.getShort());
         return new Shard(term, leads, configuration.length == 0 ? null : Configuration.decode(configuration));
     }
 }

@@ -3,16 +3,11 @@ package io.elastickv.embedded.internal.node;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.storage.GivenSlots;
 import io.elastickv.embedded.internal.storage.SlotSpan;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -70,23 +65,20 @@ final class OwnershipProtocol {
     record Split(int shard, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch) {
 
         byte[] encode() {
-            return ByteBuffer.allocate(34)
-                    .putInt(shard)
+            return ByteWriter.encode(out -> out.putInt(shard)
                     .putLong(expectedEpoch)
                     .putLong(epoch)
-                    .putShort((short) firstSlot)
+                    .putShort(firstSlot)
                     .putInt(child)
-                    .putLong(childEpoch)
-                    .array();
+                    .putLong(childEpoch));
         }
 
         /** Decodes; an IllegalArgumentException says that it is malformed. */
-        static Split decode(ByteBuffer in) {
-            if (in.remaining() != 34) {
-                throw new IllegalArgumentException("a split of " + in.remaining() + " bytes");
-            }
-            return new Split(
-                    in.getInt(), in.getLong(), in.getLong(), in.getShort() & 0xFFFF, in.getInt(), in.getLong());
+        static Split decode(ByteBuffer bytes) {
+            return ByteReader.decode(
+                    "split",
+                    bytes,
+                    in -> new Split(in.getInt(), in.getLong(), in.getLong(), in.getShort(), in.getInt(), in.getLong()));
         }
     }
 
@@ -100,29 +92,28 @@ final class OwnershipProtocol {
 
         byte[] encode() {
             byte[] name = leader.getBytes(UTF_8);
-            return ByteBuffer.allocate(28 + name.length)
-                    .putInt(shard)
+            return ByteWriter.encode(out -> out.putInt(shard)
                     .putLong(expectedEpoch)
                     .putLong(epoch)
-                    .putShort((short) first)
-                    .putShort((short) last)
+                    .putShort(first)
+                    .putShort(last)
                     .putInt(to)
-                    .put(name)
-                    .array();
+                    .putRaw(name));
         }
 
         /** Decodes; an IllegalArgumentException says that it is malformed. */
-        static Give decode(ByteBuffer in) {
-            if (in.remaining() < 28) {
-                throw new IllegalArgumentException("a gift of " + in.remaining() + " bytes");
-            }
-            int shard = in.getInt();
-            long expectedEpoch = in.getLong();
-            long epoch = in.getLong();
-            int first = in.getShort() & 0xFFFF;
-            int last = in.getShort() & 0xFFFF;
-            int to = in.getInt();
-            return new Give(shard, expectedEpoch, epoch, first, last, to, text(in));
+        static Give decode(ByteBuffer bytes) {
+            return ByteReader.decode(
+                    "slots to give",
+                    bytes,
+                    in -> new Give(
+                            in.getInt(),
+                            in.getLong(),
+                            in.getLong(),
+                            in.getShort(),
+                            in.getShort(),
+                            in.getInt(),
+                            text(in)));
         }
     }
 
@@ -138,27 +129,20 @@ final class OwnershipProtocol {
 
         byte[] encode() {
             byte[] name = leader.getBytes(UTF_8);
-            return ByteBuffer.allocate(20 + name.length)
-                    .putInt(shard)
+            return ByteWriter.encode(out -> out.putInt(shard)
                     .putInt(to)
                     .putLong(epoch)
-                    .putShort((short) first)
-                    .putShort((short) last)
-                    .put(name)
-                    .array();
+                    .putShort(first)
+                    .putShort(last)
+                    .putRaw(name));
         }
 
         /** Decodes; an IllegalArgumentException says that it is malformed. */
-        static Absorb decode(ByteBuffer in) {
-            if (in.remaining() <= 20) {
-                throw new IllegalArgumentException("an absorption of " + in.remaining() + " bytes");
-            }
-            int shard = in.getInt();
-            int to = in.getInt();
-            long epoch = in.getLong();
-            int first = in.getShort() & 0xFFFF;
-            int last = in.getShort() & 0xFFFF;
-            return new Absorb(shard, to, epoch, first, last, text(in));
+        static Absorb decode(ByteBuffer bytes) {
+            return ByteReader.decode(
+                    "slots to absorb",
+                    bytes,
+                    in -> new Absorb(in.getInt(), in.getInt(), in.getLong(), in.getShort(), in.getShort(), text(in)));
         }
     }
 
@@ -173,58 +157,40 @@ final class OwnershipProtocol {
             long epoch, List<SlotRange> slots, @Nullable GivenSlots given) {
 
         byte[] encode() {
-            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-            try (DataOutputStream out = new DataOutputStream(bytes)) {
-                out.writeLong(epoch);
-                out.writeShort(slots.size());
+            return ByteWriter.encode(out -> {
+                out.putLong(epoch);
+                out.putShort(slots.size());
                 for (SlotRange range : slots) {
-                    out.writeShort(range.first());
-                    out.writeShort(range.last());
+                    out.putShort(range.first());
+                    out.putShort(range.last());
                 }
-                out.writeBoolean(given != null);
+                out.putBoolean(given != null);
                 if (given != null) {
-                    out.writeLong(given.epoch());
-                    out.writeShort(given.slots().first());
-                    out.writeShort(given.slots().last());
-                    out.writeInt(given.to());
+                    out.putLong(given.epoch());
+                    out.putShort(given.slots().first());
+                    out.putShort(given.slots().last());
+                    out.putInt(given.to());
                 }
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-            return bytes.toByteArray();
+            });
         }
 
         /** Decodes; an IllegalArgumentException says that it is malformed. */
         static Owned decode(byte[] bytes) {
-            try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-                long epoch = in.readLong();
-                List<SlotRange> slots = new ArrayList<>();
-                for (int count = in.readUnsignedShort(); count > 0; count--) {
-                    slots.add(new SlotRange(in.readUnsignedShort(), in.readUnsignedShort()));
-                }
+            return ByteReader.decode("an ownership", bytes, in -> {
+                long epoch = in.getLong();
+                List<SlotRange> slots = in.getList(in.getShort(), () -> new SlotRange(in.getShort(), in.getShort()));
                 GivenSlots given = null;
-                if (in.readBoolean()) {
-                    given = new GivenSlots(
-                            in.readLong(),
-                            new SlotSpan(in.readUnsignedShort(), in.readUnsignedShort()),
-                            in.readInt(),
-                            0);
-                }
-                if (in.available() > 0) {
-                    throw new IllegalArgumentException(in.available() + " bytes too many");
+                if (in.getBoolean()) {
+                    given = new GivenSlots(in.getLong(), new SlotSpan(in.getShort(), in.getShort()), in.getInt(), 0);
                 }
                 return new Owned(epoch, List.copyOf(slots), given);
-            } catch (IOException e) {
-                throw new IllegalArgumentException("an ownership is cut short", e);
-            }
+            });
         }
     }
 
     /** All that remains. */
-    private static String text(ByteBuffer in) {
-        byte[] bytes = new byte[in.remaining()];
-        in.get(bytes);
-        return new String(bytes, UTF_8);
+    private static String text(ByteReader in) {
+        return new String(in.getRest(), UTF_8);
     }
 
     private OwnershipProtocol() {}

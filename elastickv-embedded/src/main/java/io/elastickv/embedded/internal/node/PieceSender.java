@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Piece;
@@ -76,7 +77,7 @@ final class PieceSender {
             return;
         }
         Command whole = absorbing(request, piece);
-        int bytes = whole.bodySize() + ENVELOPE_BYTES;
+        int bytes = ByteWriter.sizeOf(whole) + ENVELOPE_BYTES;
         if (bytes <= sizes.commandBytes()) {
             send(request, SlotMoves.encoded(whole), ended, ended);
         } else if (version.isAtLeast(ClusterVersion.SECOND)) {
@@ -141,10 +142,7 @@ final class PieceSender {
             byte[] command,
             Consumer<Changed> answered,
             Consumer<Changed> unanswered) {
-        byte[] message = ByteBuffer.allocate(4 + command.length)
-                .putInt(request.to())
-                .put(command)
-                .array();
+        byte[] message = ByteWriter.encode(out -> out.putInt(request.to()).putRaw(command));
         calls.call(request.leader(), OwnershipProtocol.METHOD_TAKE_IN, message, TAKE_IN_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer bytes) {

@@ -4,12 +4,8 @@ import io.elastickv.api.Automation;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.PlanInfo;
 import io.elastickv.api.PlannedOperation;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
@@ -34,36 +30,32 @@ final class PlanMessages {
     private PlanMessages() {}
 
     static byte[] encode(PlanInfo plan) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(VERSION);
-            out.writeUTF(plan.automation().name());
+        return ByteWriter.encode(out -> {
+            out.putByte(VERSION);
+            out.putText(plan.automation().name());
             text(out, plan.summary());
             int operations = Math.min(MAX_LINES, plan.operations().size());
-            out.writeShort(operations);
+            out.putShort(operations);
             for (PlannedOperation operation : plan.operations().subList(0, operations)) {
-                out.writeUTF(operation.kind().name());
-                out.writeInt(operation.shard().orElse(-1));
+                out.putText(operation.kind().name());
+                out.putInt(operation.shard().orElse(-1));
                 text(out, operation.what());
                 text(out, operation.rule());
                 text(out, operation.reason());
             }
             int notDone = Math.min(MAX_LINES, plan.notDone().size());
-            out.writeShort(notDone);
+            out.putShort(notDone);
             for (PlanInfo.NotDone not : plan.notDone().subList(0, notDone)) {
                 text(out, not.rule());
                 text(out, not.subject());
                 text(out, not.reason());
-                out.writeInt(not.count());
+                out.putInt(not.count());
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        });
     }
 
-    private static void text(DataOutputStream out, String text) throws IOException {
-        out.writeUTF(text.length() > MAX_TEXT ? text.substring(0, MAX_TEXT) + "..." : text);
+    private static void text(ByteWriter out, String text) {
+        out.putText(text.length() > MAX_TEXT ? text.substring(0, MAX_TEXT) + "..." : text);
     }
 
     /**
@@ -72,35 +64,24 @@ final class PlanMessages {
      * @throws IllegalArgumentException if the bytes are malformed or of another version
      */
     static PlanInfo decode(byte[] bytes) {
-        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            int version = in.readUnsignedByte();
-            if (version != VERSION) {
-                throw new IllegalArgumentException("a plan of version " + version + ", this node speaks " + VERSION
-                        + ": run the same version of the library on all nodes");
-            }
-            Automation automation = Automation.valueOf(in.readUTF());
-            String summary = in.readUTF();
+        return ByteReader.decode("a plan", bytes, in -> {
+            in.expectVersion(VERSION);
+            Automation automation = Automation.valueOf(in.getText());
+            String summary = in.getText();
             List<PlannedOperation> operations = new ArrayList<>();
-            for (int count = in.readUnsignedShort(); count > 0; count--) {
-                OperationInfo.Kind kind = OperationInfo.Kind.valueOf(in.readUTF());
-                int shard = in.readInt();
+            for (int count = in.getShort(); count > 0; count--) {
+                OperationInfo.Kind kind = OperationInfo.Kind.valueOf(in.getText());
+                int shard = in.getInt();
                 operations.add(new PlannedOperation(
                         kind,
                         shard < 0 ? OptionalInt.empty() : OptionalInt.of(shard),
-                        in.readUTF(),
-                        in.readUTF(),
-                        in.readUTF()));
+                        in.getText(),
+                        in.getText(),
+                        in.getText()));
             }
-            List<PlanInfo.NotDone> notDone = new ArrayList<>();
-            for (int count = in.readUnsignedShort(); count > 0; count--) {
-                notDone.add(new PlanInfo.NotDone(in.readUTF(), in.readUTF(), in.readUTF(), in.readInt()));
-            }
-            if (in.available() > 0) {
-                throw new IllegalArgumentException(in.available() + " bytes behind the end of a plan");
-            }
+            List<PlanInfo.NotDone> notDone = in.getList(
+                    in.getShort(), () -> new PlanInfo.NotDone(in.getText(), in.getText(), in.getText(), in.getInt()));
             return new PlanInfo(operations, notDone, summary, automation);
-        } catch (IOException e) {
-            throw new IllegalArgumentException("a plan is cut short", e);
-        }
+        });
     }
 }

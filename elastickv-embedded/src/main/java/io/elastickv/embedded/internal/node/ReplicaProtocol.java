@@ -1,14 +1,9 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.placement.ReplicaKey;
 import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.raft.core.MalformedMessageException;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -44,28 +39,28 @@ final class ReplicaProtocol {
             Configuration committed) {
 
         byte[] encode() {
-            return bytes(out -> {
-                out.writeInt(shard);
-                out.writeUTF(nodeId);
-                out.writeUTF(key.text());
-                out.writeUTF(birth == null ? "" : birth.text());
-                out.write(committed.encode());
+            return ByteWriter.encode(out -> {
+                out.putInt(shard);
+                out.putText(nodeId);
+                out.putText(key.text());
+                out.putText(birth == null ? "" : birth.text());
+                out.putRaw(committed.encode());
             });
         }
 
         /** Decodes; an IllegalArgumentException says that it is malformed. */
         static Make decode(ByteBuffer buffer) {
-            return read(buffer, in -> {
-                int shard = in.readInt();
-                String nodeId = in.readUTF();
-                ReplicaKey key = ReplicaKey.parse(in.readUTF());
-                String birth = in.readUTF();
+            return ByteReader.decode("message about replicas", buffer, in -> {
+                int shard = in.getInt();
+                String nodeId = in.getText();
+                ReplicaKey key = ReplicaKey.parse(in.getText());
+                String birth = in.getText();
                 return new Make(
                         shard,
                         nodeId,
                         key,
                         birth.isEmpty() ? null : ShardBirth.parse(shard, birth),
-                        Configuration.decode(in.readAllBytes()));
+                        Configuration.decode(in.getRest()));
             });
         }
     }
@@ -79,14 +74,14 @@ final class ReplicaProtocol {
     record Made(boolean made, String text) {
 
         byte[] encode() {
-            return bytes(out -> {
-                out.writeBoolean(made);
-                out.writeUTF(text);
+            return ByteWriter.encode(out -> {
+                out.putBoolean(made);
+                out.putText(text);
             });
         }
 
         static Made decode(ByteBuffer buffer) {
-            return read(buffer, in -> new Made(in.readBoolean(), in.readUTF()));
+            return ByteReader.decode("message about replicas", buffer, in -> new Made(in.getBoolean(), in.getText()));
         }
     }
 
@@ -98,21 +93,21 @@ final class ReplicaProtocol {
     record Change(int shard, boolean add, String node) {
 
         byte[] encode() {
-            return bytes(out -> {
-                out.writeInt(shard);
-                out.writeByte(add ? 1 : 2);
-                out.writeUTF(node);
+            return ByteWriter.encode(out -> {
+                out.putInt(shard);
+                out.putByte(add ? 1 : 2);
+                out.putText(node);
             });
         }
 
         static Change decode(ByteBuffer buffer) {
-            return read(buffer, in -> {
-                int shard = in.readInt();
-                int what = in.readUnsignedByte();
+            return ByteReader.decode("message about replicas", buffer, in -> {
+                int shard = in.getInt();
+                int what = in.getByte();
                 if (what != 1 && what != 2) {
                     throw new IllegalArgumentException("change of kind " + what);
                 }
-                return new Change(shard, what == 1, in.readUTF());
+                return new Change(shard, what == 1, in.getText());
             });
         }
     }
@@ -148,48 +143,17 @@ final class ReplicaProtocol {
     record Changed(State state, String text) {
 
         byte[] encode() {
-            return bytes(out -> {
-                out.writeByte(state.code);
-                out.writeUTF(text);
+            return ByteWriter.encode(out -> {
+                out.putByte(state.code);
+                out.putText(text);
             });
         }
 
         static Changed decode(ByteBuffer buffer) {
-            return read(buffer, in -> new Changed(State.ofCode(in.readUnsignedByte()), in.readUTF()));
+            return ByteReader.decode(
+                    "message about replicas", buffer, in -> new Changed(State.ofCode(in.getByte()), in.getText()));
         }
-    }
-
-    private interface Writing {
-        void to(DataOutputStream out) throws IOException;
-    }
-
-    private interface Reading<T> {
-        T from(DataInputStream in) throws IOException;
     }
 
     private ReplicaProtocol() {}
-
-    private static byte[] bytes(Writing writing) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            writing.to(out);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
-    }
-
-    private static <T> T read(ByteBuffer buffer, Reading<T> reading) {
-        byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(bytes);
-        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            T value = reading.from(in);
-            if (in.available() > 0) {
-                throw new IllegalArgumentException(in.available() + " bytes too many");
-            }
-            return value;
-        } catch (IOException | MalformedMessageException e) {
-            throw new IllegalArgumentException("a message about replicas is damaged or cut short", e);
-        }
-    }
 }

@@ -1,12 +1,12 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.placement.ShardPlacement;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.raft.core.MalformedMessageException;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import java.util.ArrayList;
 import java.util.HexFormat;

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
@@ -110,7 +111,7 @@ final class SlotMoves {
         }
         long bytes = 0;
         for (Piece.Session session : sessions) {
-            bytes += session.size();
+            bytes += ByteWriter.sizeOf(session);
         }
         if (bytes > sizes.sessionsBytes()) {
             return new Changed(

@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.nio.ByteBuffer;
 
 /**
@@ -46,17 +48,15 @@ final class SnapshotProtocol {
     record Open(int group, long leastIndex, long haveIndex) {
 
         byte[] encode() {
-            return ByteBuffer.allocate(21)
-                    .put(VERSION)
-                    .putInt(group)
-                    .putLong(leastIndex)
-                    .putLong(haveIndex)
-                    .array();
+            return ByteWriter.encode(out ->
+                    out.putByte(VERSION).putInt(group).putLong(leastIndex).putLong(haveIndex));
         }
 
-        static Open decode(ByteBuffer in) {
-            check(in, 21);
-            return new Open(in.getInt(), in.getLong(), in.getLong());
+        static Open decode(ByteBuffer bytes) {
+            return ByteReader.decode(
+                    "snapshot request",
+                    bytes,
+                    in -> new Open(in.expectVersion(VERSION).getInt(), in.getLong(), in.getLong()));
         }
     }
 
@@ -71,18 +71,18 @@ final class SnapshotProtocol {
     record Read(long lease, int file, long offset, int length) {
 
         byte[] encode() {
-            return ByteBuffer.allocate(25)
-                    .put(VERSION)
+            return ByteWriter.encode(out -> out.putByte(VERSION)
                     .putLong(lease)
                     .putInt(file)
                     .putLong(offset)
-                    .putInt(length)
-                    .array();
+                    .putInt(length));
         }
 
-        static Read decode(ByteBuffer in) {
-            check(in, 25);
-            return new Read(in.getLong(), in.getInt(), in.getLong(), in.getInt());
+        static Read decode(ByteBuffer bytes) {
+            return ByteReader.decode(
+                    "snapshot request",
+                    bytes,
+                    in -> new Read(in.expectVersion(VERSION).getLong(), in.getInt(), in.getLong(), in.getInt()));
         }
     }
 
@@ -95,26 +95,14 @@ final class SnapshotProtocol {
     record Close(long lease, boolean damaged) {
 
         byte[] encode() {
-            return ByteBuffer.allocate(10)
-                    .put(VERSION)
-                    .putLong(lease)
-                    .put((byte) (damaged ? 1 : 0))
-                    .array();
+            return ByteWriter.encode(out -> out.putByte(VERSION).putLong(lease).putBoolean(damaged));
         }
 
-        static Close decode(ByteBuffer in) {
-            check(in, 10);
-            return new Close(in.getLong(), in.get() != 0);
-        }
-    }
-
-    private static void check(ByteBuffer in, int length) {
-        if (in.remaining() != length) {
-            throw new IllegalArgumentException(in.remaining() + " bytes where " + length + " are expected");
-        }
-        byte version = in.get();
-        if (version != VERSION) {
-            throw new IllegalArgumentException("a call of version " + version + ", this node speaks " + VERSION);
+        static Close decode(ByteBuffer bytes) {
+            return ByteReader.decode(
+                    "snapshot request",
+                    bytes,
+                    in -> new Close(in.expectVersion(VERSION).getLong(), in.getBoolean()));
         }
     }
 }

@@ -1,16 +1,12 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.State;
 import io.elastickv.embedded.internal.raft.GroupName;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Configuration;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,11 +69,11 @@ final class Survivors {
     record GoOn(int group, long version) {
 
         byte[] encode() {
-            return ByteBuffer.allocate(12).putInt(group).putLong(version).array();
+            return ByteWriter.encode(out -> out.putInt(group).putLong(version));
         }
 
-        static GoOn decode(ByteBuffer in) {
-            return new GoOn(in.getInt(), in.getLong());
+        static GoOn decode(ByteBuffer bytes) {
+            return ByteReader.decode("request to go on", bytes, in -> new GoOn(in.getInt(), in.getLong()));
         }
     }
 
@@ -119,45 +115,37 @@ final class Survivors {
     }
 
     static byte[] encode(List<Replica> left) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeShort(left.size());
+        return ByteWriter.encode(out -> {
+            out.putShort(left.size());
             for (Replica replica : left) {
                 byte[] committed = replica.committed.encode();
-                out.writeInt(replica.group);
-                out.writeLong(replica.lastTerm);
-                out.writeLong(replica.lastIndex);
-                out.writeLong(replica.millis);
-                out.writeBoolean(replica.usable);
-                out.writeBoolean(replica.forgetful);
-                out.writeInt(committed.length);
-                out.write(committed);
+                out.putInt(replica.group);
+                out.putLong(replica.lastTerm);
+                out.putLong(replica.lastIndex);
+                out.putLong(replica.millis);
+                out.putBoolean(replica.usable);
+                out.putBoolean(replica.forgetful);
+                out.putInt(committed.length);
+                out.putRaw(committed);
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        });
     }
 
     /** Reads what {@link #encode} gave; an IllegalArgumentException says that it is something else. */
     static List<Replica> decode(byte[] bytes) {
-        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            int count = in.readUnsignedShort();
-            List<Replica> all = new ArrayList<>();
-            for (int i = 0; i < count; i++) {
-                all.add(new Replica(
-                        in.readInt(),
-                        in.readLong(),
-                        in.readLong(),
-                        in.readLong(),
-                        in.readBoolean(),
-                        in.readBoolean(),
-                        Configuration.decode(in.readNBytes(in.readInt()))));
-            }
-            return all;
-        } catch (IOException e) {
-            throw new IllegalArgumentException("what a node says of its replicas is cut short", e);
-        }
+        return ByteReader.decodeNext(
+                "replicas of a node", ByteBuffer.wrap(bytes), in -> in.getList(in.getShort(), () -> readReplica(in)));
+    }
+
+    private static Replica readReplica(ByteReader in) {
+        return new Replica(
+                in.getInt(),
+                in.getLong(),
+                in.getLong(),
+                in.getLong(),
+                in.getBoolean(),
+                in.getBoolean(),
+                Configuration.decode(in.getRaw(in.getInt())));
     }
 
     /** Lets the replica here go on alone; asking again while it does is harmless. */

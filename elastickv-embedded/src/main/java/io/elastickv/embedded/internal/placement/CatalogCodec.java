@@ -2,20 +2,16 @@ package io.elastickv.embedded.internal.placement;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 import io.elastickv.embedded.internal.placement.plan.NodeState.Lifecycle;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import io.elastickv.embedded.internal.placement.plan.ShardStamps;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 
 /** The bytes of the catalog's records; docs/formats.md has them field by field. Each begins with its version. */
 final class CatalogCodec {
@@ -33,15 +29,15 @@ final class CatalogCodec {
 
     static byte[] encode(CatalogNode node) {
         return bytes(out -> {
-            out.writeUTF(node.name());
-            out.writeUTF(node.host());
-            out.writeInt(node.port());
-            out.writeUTF(node.nodeId());
-            out.writeUTF(node.zone());
-            out.writeLong(node.joinedMillis());
-            out.writeByte(code(node.lifecycle()));
-            out.writeLong(node.sinceMillis());
-            out.writeLong(node.refusedMillis());
+            out.putText(node.name());
+            out.putText(node.host());
+            out.putInt(node.port());
+            out.putText(node.nodeId());
+            out.putText(node.zone());
+            out.putLong(node.joinedMillis());
+            out.putByte(code(node.lifecycle()));
+            out.putLong(node.sinceMillis());
+            out.putLong(node.refusedMillis());
         });
     }
 
@@ -50,32 +46,32 @@ final class CatalogCodec {
                 key,
                 value,
                 in -> new CatalogNode(
-                        in.readUTF(),
-                        in.readUTF(),
-                        in.readInt(),
-                        in.readUTF(),
-                        in.readUTF(),
-                        in.readLong(),
-                        lifecycle(in.readUnsignedByte()),
-                        in.readLong(),
-                        in.readLong()));
+                        in.getText(),
+                        in.getText(),
+                        in.getInt(),
+                        in.getText(),
+                        in.getText(),
+                        in.getLong(),
+                        lifecycle(in.getByte()),
+                        in.getLong(),
+                        in.getLong()));
     }
 
     static byte[] encode(CatalogShard shard) {
         return bytes(out -> {
-            out.writeInt(shard.id());
-            out.writeLong(shard.epoch());
+            out.putInt(shard.id());
+            out.putLong(shard.epoch());
             writeRange(out, shard.slots());
-            writeOptional(out, shard.preferredLeader());
+            out.putOptionalText(shard.preferredLeader());
             ShardStamps stamps = shard.stamps();
-            out.writeLong(stamps.transferredMillis());
-            out.writeLong(stamps.movedMillis());
-            out.writeLong(stamps.splitMillis());
-            out.writeLong(stamps.mergedMillis());
-            out.writeLong(stamps.failedMillis());
-            out.writeInt(shard.relieved().size());
+            out.putLong(stamps.transferredMillis());
+            out.putLong(stamps.movedMillis());
+            out.putLong(stamps.splitMillis());
+            out.putLong(stamps.mergedMillis());
+            out.putLong(stamps.failedMillis());
+            out.putInt(shard.relieved().size());
             for (RelievedKey key : shard.relieved()) {
-                out.writeShort(key.slot());
+                out.putShort(key.slot());
                 writeBytes(out, key.key());
             }
         });
@@ -83,36 +79,32 @@ final class CatalogCodec {
 
     static CatalogShard shard(String key, byte[] value) {
         return read(key, value, in -> {
-            int id = in.readInt();
-            long epoch = in.readLong();
+            int id = in.getInt();
+            long epoch = in.getLong();
             SlotRange slots = readRange(in);
-            String preferred = readOptional(in);
-            ShardStamps stamps =
-                    new ShardStamps(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong());
-            List<RelievedKey> relieved = new ArrayList<>();
-            for (int count = in.readInt(); count > 0; count--) {
-                relieved.add(new RelievedKey(in.readUnsignedShort(), readBytes(in)));
-            }
+            String preferred = in.getOptionalText();
+            ShardStamps stamps = new ShardStamps(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong());
+            List<RelievedKey> relieved = in.getList(in.getInt(), () -> new RelievedKey(in.getShort(), readBytes(in)));
             return new CatalogShard(id, epoch, slots, preferred, stamps, relieved);
         });
     }
 
     static byte[] encode(CatalogOperation operation) {
         return bytes(out -> {
-            out.writeLong(operation.id());
+            out.putLong(operation.id());
             OperationCodec.write(out, operation.operation());
-            out.writeUTF(operation.reason());
-            out.writeUTF(operation.by());
-            out.writeLong(operation.startedMillis());
+            out.putText(operation.reason());
+            out.putText(operation.by());
+            out.putLong(operation.startedMillis());
             CatalogOperation.At at = operation.at();
-            out.writeByte(at.phase().code());
-            out.writeInt(at.number());
-            out.writeLong(at.sinceMillis());
-            out.writeUTF(at.note());
-            out.writeInt(at.child());
-            out.writeLong(at.epoch());
+            out.putByte(at.phase().code());
+            out.putInt(at.number());
+            out.putLong(at.sinceMillis());
+            out.putText(at.note());
+            out.putInt(at.child());
+            out.putLong(at.epoch());
             SlotRange piece = at.piece();
-            out.writeBoolean(piece != null);
+            out.putBoolean(piece != null);
             if (piece != null) {
                 writeRange(out, piece);
             }
@@ -124,30 +116,30 @@ final class CatalogCodec {
                 key,
                 value,
                 in -> new CatalogOperation(
-                        in.readLong(), OperationCodec.read(in), in.readUTF(), in.readUTF(), in.readLong(), at(in)));
+                        in.getLong(), OperationCodec.read(in), in.getText(), in.getText(), in.getLong(), at(in)));
     }
 
-    private static CatalogOperation.At at(DataInputStream in) throws IOException {
-        Phase phase = Phase.ofCode(in.readUnsignedByte());
-        int number = in.readInt();
-        long since = in.readLong();
-        String note = in.readUTF();
-        int child = in.readInt();
-        long epoch = in.readLong();
-        SlotRange piece = in.readBoolean() ? readRange(in) : null;
+    private static CatalogOperation.At at(ByteReader in) {
+        Phase phase = Phase.ofCode(in.getByte());
+        int number = in.getInt();
+        long since = in.getLong();
+        String note = in.getText();
+        int child = in.getInt();
+        long epoch = in.getLong();
+        SlotRange piece = in.getBoolean() ? readRange(in) : null;
         return new CatalogOperation.At(phase, number, since, note, child, epoch, piece);
     }
 
     static byte[] encode(PastOperation past) {
         return bytes(out -> {
-            out.writeLong(past.id());
+            out.putLong(past.id());
             OperationCodec.write(out, past.operation());
-            out.writeUTF(past.reason());
-            out.writeUTF(past.by());
-            out.writeLong(past.startedMillis());
-            out.writeByte(past.outcome().code());
-            out.writeUTF(past.why());
-            out.writeLong(past.endedMillis());
+            out.putText(past.reason());
+            out.putText(past.by());
+            out.putLong(past.startedMillis());
+            out.putByte(past.outcome().code());
+            out.putText(past.why());
+            out.putLong(past.endedMillis());
         });
     }
 
@@ -156,33 +148,27 @@ final class CatalogCodec {
                 key,
                 value,
                 in -> new PastOperation(
-                        in.readLong(),
+                        in.getLong(),
                         OperationCodec.read(in),
-                        in.readUTF(),
-                        in.readUTF(),
-                        in.readLong(),
-                        PastOperation.Outcome.ofCode(in.readUnsignedByte()),
-                        in.readUTF(),
-                        in.readLong()));
+                        in.getText(),
+                        in.getText(),
+                        in.getLong(),
+                        PastOperation.Outcome.ofCode(in.getByte()),
+                        in.getText(),
+                        in.getLong()));
     }
 
     static byte[] encode(Grave grave) {
         return bytes(out -> {
-            out.writeInt(grave.shard());
-            out.writeShort(grave.nodes().size());
-            for (String node : grave.nodes()) {
-                out.writeUTF(node);
-            }
+            out.putInt(grave.shard());
+            out.putShort(grave.nodes().size()).putEach(grave.nodes(), out::putText);
         });
     }
 
     static Grave grave(String key, byte[] value) {
         return read(key, value, in -> {
-            int shard = in.readInt();
-            List<String> nodes = new ArrayList<>();
-            for (int count = in.readUnsignedShort(); count > 0; count--) {
-                nodes.add(in.readUTF());
-            }
+            int shard = in.getInt();
+            List<String> nodes = in.getList(in.getShort(), in::getText);
             return new Grave(shard, nodes);
         });
     }
@@ -191,11 +177,11 @@ final class CatalogCodec {
     static byte[] encode(CatalogSettings settings) {
         boolean first = settings.version() == ClusterVersion.FIRST;
         return bytes(first ? VERSION : VERSIONED_SETTINGS, out -> {
-            out.writeInt(settings.replicationFactor());
-            out.writeByte(code(settings.automation()));
-            out.writeInt(settings.minShards());
+            out.putInt(settings.replicationFactor());
+            out.putByte(code(settings.automation()));
+            out.putInt(settings.minShards());
             if (!first) {
-                out.writeShort(settings.version());
+                out.putShort(settings.version());
             }
         });
     }
@@ -207,32 +193,32 @@ final class CatalogCodec {
                 value,
                 first ? VERSION : VERSIONED_SETTINGS,
                 in -> new CatalogSettings(
-                        in.readInt(),
-                        automation(in.readUnsignedByte()),
-                        in.readInt(),
-                        first ? ClusterVersion.FIRST : in.readUnsignedShort()));
+                        in.getInt(),
+                        automation(in.getByte()),
+                        in.getInt(),
+                        first ? ClusterVersion.FIRST : in.getShort()));
     }
 
     static byte[] encode(Counters counters) {
         return bytes(out -> {
-            out.writeInt(counters.nextShard());
-            out.writeLong(counters.nextOperation());
+            out.putInt(counters.nextShard());
+            out.putLong(counters.nextOperation());
         });
     }
 
     static Counters counters(String key, byte[] value) {
-        return read(key, value, in -> new Counters(in.readInt(), in.readLong()));
+        return read(key, value, in -> new Counters(in.getInt(), in.getLong()));
     }
 
     static byte[] encode(Revision revision) {
         return bytes(out -> {
-            out.writeLong(revision.revision());
-            out.writeLong(revision.millis());
+            out.putLong(revision.revision());
+            out.putLong(revision.millis());
         });
     }
 
     static Revision revision(String key, byte[] value) {
-        return read(key, value, in -> new Revision(in.readLong(), in.readLong()));
+        return read(key, value, in -> new Revision(in.getLong(), in.getLong()));
     }
 
     // Codes: what is written does not depend on the order in which constants are declared
@@ -273,81 +259,37 @@ final class CatalogCodec {
 
     // Fields
 
-    static void writeRange(DataOutputStream out, SlotRange range) throws IOException {
-        out.writeShort(range.first());
-        out.writeShort(range.last());
+    static void writeRange(ByteWriter out, SlotRange range) {
+        out.putShort(range.first());
+        out.putShort(range.last());
     }
 
-    static SlotRange readRange(DataInputStream in) throws IOException {
-        return new SlotRange(in.readUnsignedShort(), in.readUnsignedShort());
+    static SlotRange readRange(ByteReader in) {
+        return new SlotRange(in.getShort(), in.getShort());
     }
 
-    static void writeOptional(DataOutputStream out, @Nullable String text) throws IOException {
-        out.writeBoolean(text != null);
-        if (text != null) {
-            out.writeUTF(text);
-        }
+    static void writeBytes(ByteWriter out, Bytes bytes) {
+        out.putInt(bytes.length());
+        out.putRaw(bytes.toByteArray());
     }
 
-    static @Nullable String readOptional(DataInputStream in) throws IOException {
-        return in.readBoolean() ? in.readUTF() : null;
+    static Bytes readBytes(ByteReader in) {
+        return Bytes.copyOf(in.getRaw(in.getInt()));
     }
 
-    static void writeBytes(DataOutputStream out, Bytes bytes) throws IOException {
-        out.writeInt(bytes.length());
-        out.write(bytes.toByteArray());
+    private static byte[] bytes(Writable fields) {
+        return bytes(VERSION, fields);
     }
 
-    static Bytes readBytes(DataInputStream in) throws IOException {
-        int length = in.readInt();
-        if (length < 0 || length > in.available()) {
-            throw new IOException("a text of " + length + " bytes");
-        }
-        return Bytes.copyOf(in.readNBytes(length));
+    private static byte[] bytes(int version, Writable fields) {
+        return ByteWriter.encode(out -> out.putByte(version).put(fields));
     }
 
-    private interface Writing {
-        void to(DataOutputStream out) throws IOException;
-    }
-
-    private interface Reading<T> {
-        T from(DataInputStream in) throws IOException;
-    }
-
-    private static byte[] bytes(Writing writing) {
-        return bytes(VERSION, writing);
-    }
-
-    private static byte[] bytes(int version, Writing writing) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(128);
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(version);
-            writing.to(out);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
-    }
-
-    private static <T> T read(String key, byte[] value, Reading<T> reading) {
+    private static <T> T read(String key, byte[] value, Function<ByteReader, T> reading) {
         return read(key, value, VERSION, reading);
     }
 
-    private static <T> T read(String key, byte[] value, int readable, Reading<T> reading) {
-        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(value))) {
-            int version = in.readUnsignedByte();
-            if (version != readable) {
-                throw new IllegalArgumentException("the catalog's record " + key + " is of version " + version
-                        + ", this library reads " + readable + ": run the same version of the library on all nodes");
-            }
-            T read = reading.from(in);
-            if (in.available() > 0) {
-                throw new IllegalArgumentException(
-                        "the catalog's record " + key + " has " + in.available() + " bytes too many");
-            }
-            return read;
-        } catch (IOException e) {
-            throw new IllegalArgumentException("the catalog's record " + key + " is damaged or cut short", e);
-        }
+    private static <T> T read(String key, byte[] value, int readable, Function<ByteReader, T> reading) {
+        return ByteReader.decode("the catalog's record " + key, value, in -> reading.apply(in.expectVersion(readable)));
     }
 }

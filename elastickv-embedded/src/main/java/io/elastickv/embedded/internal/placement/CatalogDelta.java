@@ -1,11 +1,7 @@
 package io.elastickv.embedded.internal.placement;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -57,24 +53,20 @@ public record CatalogDelta(long from, long to, List<Entry> entries) {
 
     /** As bytes. */
     public byte[] encode() {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(VERSION);
-            out.writeLong(from);
-            out.writeLong(to);
-            out.writeInt(entries.size());
+        return ByteWriter.encode(out -> {
+            out.putByte(VERSION);
+            out.putLong(from);
+            out.putLong(to);
+            out.putInt(entries.size());
             for (Entry entry : entries) {
                 byte[] value = entry.value();
-                out.writeUTF(entry.key());
-                out.writeInt(value == null ? -1 : value.length);
+                out.putText(entry.key());
+                out.putInt(value == null ? -1 : value.length);
                 if (value != null) {
-                    out.write(value);
+                    out.putRaw(value);
                 }
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        });
     }
 
     /**
@@ -83,29 +75,18 @@ public record CatalogDelta(long from, long to, List<Entry> entries) {
      * @throws IllegalArgumentException if it is damaged or of another version
      */
     public static CatalogDelta decode(byte[] bytes) {
-        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            int version = in.readUnsignedByte();
-            if (version != VERSION) {
-                throw new IllegalArgumentException("change of the catalog of version " + version
-                        + ", this library reads " + VERSION + ": run the same version of the library on all nodes");
-            }
-            long from = in.readLong();
-            long to = in.readLong();
+        return ByteReader.decode("a change of the catalog", bytes, in -> {
+            in.expectVersion(VERSION);
+            long from = in.getLong();
+            long to = in.getLong();
             List<Entry> entries = new ArrayList<>();
-            for (int count = in.readInt(); count > 0; count--) {
-                String key = in.readUTF();
-                int length = in.readInt();
-                if (length > in.available()) {
-                    throw new IllegalArgumentException("a change of the catalog is cut short");
-                }
-                entries.add(new Entry(key, length < 0 ? null : in.readNBytes(length)));
-            }
-            if (in.available() > 0) {
-                throw new IllegalArgumentException("a change of the catalog has " + in.available() + " bytes too many");
+            for (int count = in.getInt(); count > 0; count--) {
+                String key = in.getText();
+                int length = in.getInt();
+
+                entries.add(new Entry(key, length < 0 ? null : in.getRaw(length)));
             }
             return new CatalogDelta(from, to, entries);
-        } catch (IOException e) {
-            throw new IllegalArgumentException("a change of the catalog is damaged or cut short", e);
-        }
+        });
     }
 }

@@ -1,10 +1,11 @@
 package io.elastickv.embedded.internal.placement;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.placement.plan.Loads;
 import io.elastickv.embedded.internal.placement.plan.PlanSettings;
 import io.elastickv.embedded.internal.placement.plan.ShardLoad;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -181,14 +182,14 @@ public final class LoadBook {
     /** All reports as bytes, for {@link #decode} on another node. */
     public synchronized byte[] encode(long nowMillis) {
         forgetSilent(nowMillis);
-        LoadReportCodec.Out out = new LoadReportCodec.Out();
-        out.write(VERSION);
-        out.varint(byNode.size());
-        for (Heard heard : byNode.values()) {
-            out.varint(Math.max(0, nowMillis - heard.atMillis));
-            out.bytes(LoadReportCodec.encode(heard.report));
-        }
-        return out.toByteArray();
+        return ByteWriter.encode(out -> {
+            out.putByte(VERSION);
+            out.putVarint(byNode.size());
+            for (Heard heard : byNode.values()) {
+                out.putVarint(Math.max(0, nowMillis - heard.atMillis));
+                out.putBytes(LoadReportCodec.encode(heard.report));
+            }
+        });
     }
 
     /**
@@ -198,18 +199,17 @@ public final class LoadBook {
      * @throws IllegalArgumentException if it is damaged or of another version
      */
     public static LoadBook decode(byte[] bytes, long nowMillis) {
-        LoadReportCodec.In in = new LoadReportCodec.In(ByteBuffer.wrap(bytes));
-        int version = in.one();
-        if (version != VERSION) {
-            throw new IllegalArgumentException("loads of version " + version + ", this library reads " + VERSION);
-        }
-        LoadBook book = new LoadBook();
-        int count = in.count(2);
-        for (int i = 0; i < count; i++) {
-            long age = in.varint();
-            book.heard(LoadReportCodec.decode(in.bytes(MAX_REPORT_BYTES)), nowMillis - Math.min(age, SILENT_MILLIS));
-        }
-        in.expectEnd();
-        return book;
+        return ByteReader.decode("loads", bytes, in -> {
+            in.expectVersion(VERSION);
+            LoadBook book = new LoadBook();
+            int count = in.getCount(2);
+            for (int i = 0; i < count; i++) {
+                long age = in.getNonNegative();
+                book.heard(
+                        LoadReportCodec.decode(in.getBytes(MAX_REPORT_BYTES)),
+                        nowMillis - Math.min(age, SILENT_MILLIS));
+            }
+            return book;
+        });
     }
 }

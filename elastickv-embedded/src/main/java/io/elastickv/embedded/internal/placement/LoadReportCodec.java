@@ -3,10 +3,10 @@ package io.elastickv.embedded.internal.placement;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.shard.MeterReading;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -36,22 +36,24 @@ public final class LoadReportCodec {
 
     /** As bytes. */
     public static byte[] encode(LoadReport report) {
-        Out out = new Out();
-        out.write(VERSION);
-        out.bytes(report.node().getBytes(UTF_8));
-        out.varint(report.wallMillis());
-        out.varint(report.freeBytes());
-        out.varint(report.replicas().size());
+        return ByteWriter.encode(out -> write(report, out));
+    }
+
+    private static void write(LoadReport report, ByteWriter out) {
+        out.putByte(VERSION);
+        out.putBytes(report.node().getBytes(UTF_8));
+        out.putVarint(report.wallMillis());
+        out.putVarint(report.freeBytes());
+        out.putVarint(report.replicas().size());
         int use = encodeUse(report.utilization()) << USE_SHIFT;
         for (LoadReport.Replica replica : report.replicas()) {
-            out.varint(replica.shard());
-            out.write((replica.leads() ? LEADS : 0) | (replica.caughtUp() ? CAUGHT_UP : 0) | use);
-            out.varint(replica.term());
-            out.varint(replica.entries());
-            out.varint(replica.sizeBytes());
+            out.putVarint(replica.shard());
+            out.putByte((replica.leads() ? LEADS : 0) | (replica.caughtUp() ? CAUGHT_UP : 0) | use);
+            out.putVarint(replica.term());
+            out.putVarint(replica.entries());
+            out.putVarint(replica.sizeBytes());
             encode(replica.reading(), out);
         }
-        return out.toByteArray();
     }
 
     private static int encodeUse(double use) {
@@ -62,35 +64,35 @@ public final class LoadReportCodec {
         return use == 0 ? Double.NaN : (use - 1.0) / USE_STEPS;
     }
 
-    private static void encode(MeterReading reading, Out out) {
-        out.rate(reading.readsPerSecond(), 100);
-        out.rate(reading.writesPerSecond(), 100);
-        out.rate(reading.steadyReadsPerSecond(), 100);
-        out.rate(reading.steadyWritesPerSecond(), 100);
-        out.rate(reading.readBytesPerSecond(), 100);
-        out.rate(reading.writeBytesPerSecond(), 100);
-        out.rate(reading.applyNanosPerSecond(), 100);
+    private static void encode(MeterReading reading, ByteWriter out) {
+        putRate(out, reading.readsPerSecond(), 100);
+        putRate(out, reading.writesPerSecond(), 100);
+        putRate(out, reading.steadyReadsPerSecond(), 100);
+        putRate(out, reading.steadyWritesPerSecond(), 100);
+        putRate(out, reading.readBytesPerSecond(), 100);
+        putRate(out, reading.writeBytesPerSecond(), 100);
+        putRate(out, reading.applyNanosPerSecond(), 100);
         int[] slots = reading.slots();
         int worthIt = 0;
         for (int i = 0; i < slots.length; i++) {
             worthIt += isWorthIt(reading, i) ? 1 : 0;
         }
-        out.varint(worthIt);
+        out.putVarint(worthIt);
         int before = 0;
         for (int i = 0; i < slots.length; i++) {
             if (isWorthIt(reading, i)) {
-                out.varint(slots[i] - before);
+                out.putVarint(slots[i] - before);
                 before = slots[i];
-                out.rate(reading.slotReads()[i], 10);
-                out.rate(reading.slotWrites()[i], 10);
+                putRate(out, reading.slotReads()[i], 10);
+                putRate(out, reading.slotWrites()[i], 10);
             }
         }
         List<MeterReading.Key> keys = worthTelling(reading.hotKeys());
-        out.varint(keys.size());
+        out.putVarint(keys.size());
         for (MeterReading.Key key : keys) {
-            out.varint(key.slot());
-            out.rate(key.shareOfSlot(), SHARES);
-            out.bytes(key.key());
+            out.putVarint(key.slot());
+            putRate(out, key.shareOfSlot(), SHARES);
+            out.putBytes(key.key());
         }
     }
 
@@ -119,169 +121,73 @@ public final class LoadReportCodec {
      * @throws IllegalArgumentException if it is damaged or of another version
      */
     public static LoadReport decode(byte[] bytes) {
-        In in = new In(ByteBuffer.wrap(bytes));
-        int version = in.one();
-        if (version != VERSION) {
-            throw new IllegalArgumentException(
-                    "a load report of version " + version + ", this library reads " + VERSION);
-        }
-        String node = new String(in.bytes(MAX_NAME_BYTES), UTF_8);
-        long wallMillis = in.varint();
-        long freeBytes = in.varint();
-        int count = in.count(12);
+        return ByteReader.decode("a load report", bytes, in -> read(in.expectVersion(VERSION)));
+    }
+
+    private static LoadReport read(ByteReader in) {
+        String node = new String(in.getBytes(MAX_NAME_BYTES), UTF_8);
+        long wallMillis = in.getNonNegative();
+        long freeBytes = in.getNonNegative();
+        int count = in.getCount(12);
         List<LoadReport.Replica> replicas = new ArrayList<>(count);
         int use = 0;
         for (int i = 0; i < count; i++) {
-            int shard = in.number(Integer.MAX_VALUE);
-            int flags = in.one();
+            int shard = in.getVarint(Integer.MAX_VALUE);
+            int flags = in.getByte();
             use = flags >> USE_SHIFT;
             replicas.add(new LoadReport.Replica(
                     shard,
-                    in.varint(),
+                    in.getNonNegative(),
                     (flags & LEADS) != 0,
                     (flags & CAUGHT_UP) != 0,
-                    in.varint(),
-                    in.varint(),
+                    in.getNonNegative(),
+                    in.getNonNegative(),
                     decodeReading(in)));
         }
-        in.expectEnd();
+
         return new LoadReport(node, wallMillis, freeBytes, decodeUse(use), replicas);
     }
 
-    private static MeterReading decodeReading(In in) {
+    private static MeterReading decodeReading(ByteReader in) {
         double[] totals = new double[7];
         for (int i = 0; i < totals.length; i++) {
-            totals[i] = in.rate(100);
+            totals[i] = getRate(in, 100);
         }
-        int count = in.count(3);
+        int count = in.getCount(3);
         int[] slots = new int[count];
         double[] reads = new double[count];
         double[] writes = new double[count];
         int slot = 0;
         for (int i = 0; i < count; i++) {
-            int step = in.number(KeySlot.COUNT - 1);
+            int step = in.getVarint(KeySlot.COUNT - 1);
             if (step == 0 && i > 0) {
                 throw new IllegalArgumentException("slot " + slot + " comes twice");
             }
             slot += step;
             slots[i] = slot;
-            reads[i] = in.rate(10);
-            writes[i] = in.rate(10);
+            reads[i] = getRate(in, 10);
+            writes[i] = getRate(in, 10);
         }
         if (slot >= KeySlot.COUNT) {
             throw new IllegalArgumentException("slot " + slot);
         }
-        int keyCount = in.count(3);
+        int keyCount = in.getCount(3);
         List<MeterReading.Key> keys = new ArrayList<>(keyCount);
         for (int i = 0; i < keyCount; i++) {
-            int keySlot = in.number(KeySlot.COUNT - 1);
-            double share = in.rate(SHARES);
-            keys.add(new MeterReading.Key(keySlot, in.bytes(MAX_KEY_BYTES), share));
+            int keySlot = in.getVarint(KeySlot.COUNT - 1);
+            double share = getRate(in, SHARES);
+            keys.add(new MeterReading.Key(keySlot, in.getBytes(MAX_KEY_BYTES), share));
         }
         return new MeterReading(
                 totals[0], totals[1], totals[2], totals[3], totals[4], totals[5], totals[6], slots, reads, writes,
                 keys);
     }
 
-    /** Bytes being written. */
-    static final class Out {
-        // No ByteArrayOutputStream: that takes a lock for each of some 50,000 bytes.
-        private byte[] written = new byte[256];
-        private int length;
-
-        void write(int value) {
-            if (length == written.length) {
-                written = Arrays.copyOf(written, 2 * length);
-            }
-            written[length++] = (byte) value;
-        }
-
-        byte[] toByteArray() {
-            return Arrays.copyOf(written, length);
-        }
-
-        void varint(long value) {
-            long rest = value;
-            while ((rest & ~0x7fL) != 0) {
-                write((int) ((rest & 0x7f) | 0x80));
-                rest >>>= 7;
-            }
-            write((int) rest);
-        }
-
-        void rate(double value, double scale) {
-            varint(Math.max(0, Math.round(value * scale)));
-        }
-
-        void bytes(byte[] value) {
-            varint(value.length);
-            for (byte one : value) {
-                write(one);
-            }
-        }
+    private static void putRate(ByteWriter out, double value, double scale) {
+        out.putVarint(Math.max(0, Math.round(value * scale)));
     }
 
-    /** Bytes being read; every length is checked before anything is made of it. */
-    static final class In {
-
-        private final ByteBuffer buffer;
-
-        In(ByteBuffer buffer) {
-            this.buffer = buffer;
-        }
-
-        int one() {
-            if (!buffer.hasRemaining()) {
-                throw new IllegalArgumentException("a load report ends in the middle");
-            }
-            return buffer.get() & 0xff;
-        }
-
-        long varint() {
-            long value = 0;
-            for (int shift = 0; shift < 64; shift += 7) {
-                int next = one();
-                value |= (long) (next & 0x7f) << shift;
-                if (next < 0x80) {
-                    if (value < 0) {
-                        break;
-                    }
-                    return value;
-                }
-            }
-            throw new IllegalArgumentException("a number in a load report is too large");
-        }
-
-        int number(int max) {
-            long value = varint();
-            if (value > max) {
-                throw new IllegalArgumentException("a number in a load report is " + value + ": at most " + max);
-            }
-            return (int) value;
-        }
-
-        /** A count of things that have at least so many bytes each. */
-        int count(int leastBytes) {
-            return number(buffer.remaining() / leastBytes);
-        }
-
-        double rate(double scale) {
-            return varint() / scale;
-        }
-
-        byte[] bytes(int most) {
-            byte[] value = new byte[number(Math.min(most, buffer.remaining()))];
-            if (value.length > buffer.remaining()) {
-                throw new IllegalArgumentException("a load report ends in the middle");
-            }
-            buffer.get(value);
-            return value;
-        }
-
-        void expectEnd() {
-            if (buffer.hasRemaining()) {
-                throw new IllegalArgumentException(buffer.remaining() + " bytes behind the end of a load report");
-            }
-        }
+    private static double getRate(ByteReader in, double scale) {
+        return in.getNonNegative() / scale;
     }
 }

@@ -1,11 +1,9 @@
 package io.elastickv.embedded.internal.placement;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.placement.plan.Operation;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 
 /** The bytes of an operation within a record: its kind, then its fields in the order in which they are declared. */
@@ -24,86 +22,83 @@ final class OperationCodec {
 
     private OperationCodec() {}
 
-    static void write(DataOutputStream out, Operation operation) throws IOException {
+    static void write(ByteWriter out, Operation operation) {
         if (operation instanceof Operation.ReleaseNode release) {
-            out.writeByte(RELEASE);
-            out.writeUTF(release.node());
+            out.putByte(RELEASE);
+            out.putText(release.node());
         } else if (operation instanceof Operation.AddReplica add) {
             begin(out, ADD, add);
-            out.writeUTF(add.node());
+            out.putText(add.node());
         } else if (operation instanceof Operation.RemoveReplica remove) {
             begin(out, REMOVE, remove);
-            out.writeUTF(remove.node());
+            out.putText(remove.node());
         } else if (operation instanceof Operation.MoveReplica move) {
             begin(out, MOVE, move);
-            out.writeUTF(move.from());
-            out.writeUTF(move.to());
+            out.putText(move.from());
+            out.putText(move.to());
         } else if (operation instanceof Operation.ReplaceDeadReplica replace) {
             begin(out, REPLACE, replace);
-            out.writeUTF(replace.dead());
-            out.writeUTF(replace.to());
+            out.putText(replace.dead());
+            out.putText(replace.to());
         } else if (operation instanceof Operation.TransferLeader transfer) {
             begin(out, TRANSFER, transfer);
-            out.writeUTF(transfer.from());
-            out.writeUTF(transfer.to());
+            out.putText(transfer.from());
+            out.putText(transfer.to());
         } else if (operation instanceof Operation.SplitShard split) {
             begin(out, SPLIT, split);
-            out.writeInt(split.childSlots().size());
+            out.putInt(split.childSlots().size());
             for (SlotRange range : split.childSlots()) {
                 CatalogCodec.writeRange(out, range);
             }
-            CatalogCodec.writeOptional(out, split.childLeader());
+            out.putOptionalText(split.childLeader());
         } else if (operation instanceof Operation.MergeShards merge) {
             begin(out, MERGE, merge);
-            out.writeInt(merge.right());
-            out.writeLong(merge.rightEpoch());
+            out.putInt(merge.right());
+            out.putLong(merge.rightEpoch());
         } else if (operation instanceof Operation.RelieveKey relieve) {
             begin(out, RELIEVE, relieve);
-            out.writeShort(relieve.slot());
+            out.putShort(relieve.slot());
             CatalogCodec.writeBytes(out, relieve.key());
         } else if (operation instanceof Operation.EndRelief end) {
             begin(out, END_RELIEF, end);
-            out.writeShort(end.slot());
+            out.putShort(end.slot());
             CatalogCodec.writeBytes(out, end.key());
         } else {
             throw new IllegalArgumentException("operation of the kind " + operation.getClass());
         }
     }
 
-    private static void begin(DataOutputStream out, int kind, Operation.OfShard operation) throws IOException {
-        out.writeByte(kind);
-        out.writeInt(operation.shard());
-        out.writeLong(operation.epoch());
+    private static void begin(ByteWriter out, int kind, Operation.OfShard operation) {
+        out.putByte(kind);
+        out.putInt(operation.shard());
+        out.putLong(operation.epoch());
     }
 
-    static Operation read(DataInputStream in) throws IOException {
-        int kind = in.readUnsignedByte();
+    static Operation read(ByteReader in) {
+        int kind = in.getByte();
         if (kind == RELEASE) {
-            return new Operation.ReleaseNode(in.readUTF());
+            return new Operation.ReleaseNode(in.getText());
         }
         if (kind < ADD || kind > END_RELIEF) {
             throw new IllegalArgumentException("operation of kind " + kind + " is not known");
         }
-        int shard = in.readInt();
-        long epoch = in.readLong();
+        int shard = in.getInt();
+        long epoch = in.getLong();
         return switch (kind) {
-            case ADD -> new Operation.AddReplica(shard, epoch, in.readUTF());
-            case REMOVE -> new Operation.RemoveReplica(shard, epoch, in.readUTF());
-            case MOVE -> new Operation.MoveReplica(shard, epoch, in.readUTF(), in.readUTF());
-            case REPLACE -> new Operation.ReplaceDeadReplica(shard, epoch, in.readUTF(), in.readUTF());
-            case TRANSFER -> new Operation.TransferLeader(shard, epoch, in.readUTF(), in.readUTF());
-            case SPLIT -> new Operation.SplitShard(shard, epoch, ranges(in), CatalogCodec.readOptional(in));
-            case MERGE -> new Operation.MergeShards(shard, epoch, in.readInt(), in.readLong());
-            case RELIEVE -> new Operation.RelieveKey(shard, epoch, in.readUnsignedShort(), CatalogCodec.readBytes(in));
-            default -> new Operation.EndRelief(shard, epoch, in.readUnsignedShort(), CatalogCodec.readBytes(in));
+            case ADD -> new Operation.AddReplica(shard, epoch, in.getText());
+            case REMOVE -> new Operation.RemoveReplica(shard, epoch, in.getText());
+            case MOVE -> new Operation.MoveReplica(shard, epoch, in.getText(), in.getText());
+            case REPLACE -> new Operation.ReplaceDeadReplica(shard, epoch, in.getText(), in.getText());
+            case TRANSFER -> new Operation.TransferLeader(shard, epoch, in.getText(), in.getText());
+            case SPLIT -> new Operation.SplitShard(shard, epoch, ranges(in), in.getOptionalText());
+            case MERGE -> new Operation.MergeShards(shard, epoch, in.getInt(), in.getLong());
+            case RELIEVE -> new Operation.RelieveKey(shard, epoch, in.getShort(), CatalogCodec.readBytes(in));
+            default -> new Operation.EndRelief(shard, epoch, in.getShort(), CatalogCodec.readBytes(in));
         };
     }
 
-    private static List<SlotRange> ranges(DataInputStream in) throws IOException {
-        List<SlotRange> ranges = new ArrayList<>();
-        for (int count = in.readInt(); count > 0; count--) {
-            ranges.add(CatalogCodec.readRange(in));
-        }
+    private static List<SlotRange> ranges(ByteReader in) {
+        List<SlotRange> ranges = in.getList(in.getInt(), () -> CatalogCodec.readRange(in));
         return ranges;
     }
 }

@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.MalformedCommandException;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryCodec;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -350,7 +350,7 @@ final class Attempts {
                 }
                 try {
                     onResponse(response);
-                } catch (MalformedCommandException e) {
+                } catch (MalformedMessageException e) {
                     LOG.warn(
                             "{}: a result of node {} cannot be read: {}",
                             GroupName.of(route.id()),

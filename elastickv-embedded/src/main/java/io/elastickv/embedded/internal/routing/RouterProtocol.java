@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +44,6 @@ final class RouterProtocol {
 
     private static final byte VERSION = 2;
     private static final int REQUEST_HEADER = 8;
-    private static final int RESPONSE_HEADER = 11;
     private static final int MAX_CLAIMS = 200;
     private static final int NO_LEADER = 255;
 
@@ -103,14 +104,8 @@ final class RouterProtocol {
 
     /** Encodes a request; {@code slot} is what it is about, or {@link #NO_SLOT}. */
     static byte[] request(int shard, int slot, int flags, byte[] body) {
-        byte[] bytes = new byte[REQUEST_HEADER + body.length];
-        ByteBuffer.wrap(bytes)
-                .put(VERSION)
-                .putInt(shard)
-                .putShort((short) slot)
-                .put((byte) flags)
-                .put(body);
-        return bytes;
+        return ByteWriter.encode(out ->
+                out.putByte(VERSION).putInt(shard).putShort(slot).putByte(flags).putRaw(body));
     }
 
     /**
@@ -119,19 +114,14 @@ final class RouterProtocol {
      * @throws IllegalArgumentException if it is malformed or of an unknown version
      */
     static Request decodeRequest(ByteBuffer bytes) {
-        if (bytes.remaining() < REQUEST_HEADER) {
-            throw new IllegalArgumentException("request of " + bytes.remaining() + " bytes");
-        }
-        checkVersion(bytes.get());
-        int shard = bytes.getInt();
-        int slot = bytes.getShort() & 0xffff;
-        if (slot != NO_SLOT && slot >= KeySlot.COUNT) {
-            throw new IllegalArgumentException("request about slot " + slot);
-        }
-        int flags = bytes.get();
-        byte[] body = new byte[bytes.remaining()];
-        bytes.get(body);
-        return new Request(shard, slot, flags, body);
+        return ByteReader.decode("forwarded request", bytes, in -> {
+            int shard = in.expectVersion(VERSION).getInt();
+            int slot = in.getShort();
+            if (slot != NO_SLOT && slot >= KeySlot.COUNT) {
+                throw new MalformedMessageException("about slot " + slot);
+            }
+            return new Request(shard, slot, in.getByte(), in.getRest());
+        });
     }
 
     /** The shard that a request is for, without reading the rest; -1 if it cannot be read. */
@@ -141,46 +131,24 @@ final class RouterProtocol {
 
     static byte[] response(Status status, long term, @Nullable String leader, byte[] body) {
         byte[] name = nameBytes(leader);
-        byte[] bytes = new byte[RESPONSE_HEADER - 1 + name.length + body.length];
-        ByteBuffer.wrap(bytes)
-                .put(VERSION)
-                .put((byte) status.code)
-                .putLong(term)
-                .put(name)
-                .put(body);
-        return bytes;
+        return ByteWriter.encode(out -> {
+            out.putByte(VERSION).putByte(status.code).putLong(term);
+            out.putRaw(name).putRaw(body);
+        });
     }
 
     /** Encodes claims, as the body of a response; of too many the first. */
     static byte[] claims(List<Owner> all) {
         List<Owner> owners = all.size() <= MAX_CLAIMS ? all : all.subList(0, MAX_CLAIMS);
-        List<byte[]> names = new ArrayList<>();
-        int size = 1;
-        for (Owner owner : owners) {
-            names.add(nameBytes(owner.leader));
-            for (String replica : replicas(owner)) {
-                names.add(nameBytes(replica));
-            }
-            size += 23 + 4 * owner.claim.slots().size();
-        }
-        for (byte[] name : names) {
-            size += name.length;
-        }
-        ByteBuffer bytes = ByteBuffer.allocate(size).put((byte) owners.size());
-        int name = 0;
-        for (Owner owner : owners) {
-            bytes.putInt(owner.claim.shard()).putLong(owner.claim.epoch()).putLong(owner.term);
-            bytes.put(names.get(name++)).putShort((short) owner.claim.slots().size());
-            for (SlotRange range : owner.claim.slots()) {
-                bytes.putShort((short) range.first()).putShort((short) range.last());
-            }
-            int replicas = replicas(owner).size();
-            bytes.put((byte) replicas);
-            for (int i = 0; i < replicas; i++) {
-                bytes.put(names.get(name++));
-            }
-        }
-        return bytes.array();
+        return ByteWriter.encode(out -> out.putByte(owners.size()).putEach(owners, owner -> write(owner, out)));
+    }
+
+    private static void write(Owner owner, ByteWriter out) {
+        Claim claim = owner.claim;
+        out.putInt(claim.shard()).putLong(claim.epoch()).putLong(owner.term).putRaw(nameBytes(owner.leader));
+        out.putShort(claim.slots().size());
+        claim.slots().forEach(range -> out.putShort(range.first()).putShort(range.last()));
+        out.putByte(replicas(owner).size()).putEach(replicas(owner), node -> out.putRaw(nameBytes(node)));
     }
 
     private static List<String> replicas(Owner owner) {
@@ -197,34 +165,24 @@ final class RouterProtocol {
         if (body.length == 0) {
             return List.of();
         }
-        ByteBuffer bytes = ByteBuffer.wrap(body);
-        try {
-            int count = bytes.get() & 0xff;
-            List<Owner> owners = new ArrayList<>(count);
-            for (int i = 0; i < count; i++) {
-                int shard = bytes.getInt();
-                long epoch = bytes.getLong();
-                long term = bytes.getLong();
-                String leader = name(bytes);
-                int ranges = bytes.getShort() & 0xffff;
-                List<SlotRange> slots = new ArrayList<>();
-                for (int r = 0; r < ranges; r++) {
-                    slots.add(new SlotRange(bytes.getShort() & 0xffff, bytes.getShort() & 0xffff));
-                }
-                int replicas = bytes.get() & 0xff;
-                List<String> nodes = new ArrayList<>(replicas);
-                for (int r = 0; r < replicas; r++) {
-                    String node = name(bytes);
-                    if (node != null) {
-                        nodes.add(node);
-                    }
-                }
-                owners.add(new Owner(new Claim(shard, epoch, slots, nodes), term, leader));
+        return ByteReader.decodeNext(
+                "claims", ByteBuffer.wrap(body), in -> in.getList(in.getByte(), () -> readOwner(in)));
+    }
+
+    private static Owner readOwner(ByteReader in) {
+        int shard = in.getInt();
+        long epoch = in.getLong();
+        long term = in.getLong();
+        String leader = name(in);
+        List<SlotRange> slots = in.getList(in.getShort(), () -> new SlotRange(in.getShort(), in.getShort()));
+        List<String> nodes = new ArrayList<>();
+        for (int count = in.getByte(); count > 0; count--) {
+            String node = name(in);
+            if (node != null) {
+                nodes.add(node);
             }
-            return owners;
-        } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException("response with claims that are cut short", e);
         }
+        return new Owner(new Claim(shard, epoch, slots, nodes), term, leader);
     }
 
     private static byte[] nameBytes(@Nullable String name) {
@@ -238,17 +196,9 @@ final class RouterProtocol {
         return bytes;
     }
 
-    private static @Nullable String name(ByteBuffer bytes) {
-        int length = bytes.get() & 0xff;
-        if (length == NO_LEADER) {
-            return null;
-        }
-        if (length > bytes.remaining()) {
-            throw new IllegalArgumentException("response with a truncated name");
-        }
-        byte[] name = new byte[length];
-        bytes.get(name);
-        return new String(name, UTF_8);
+    private static @Nullable String name(ByteReader in) {
+        int length = in.getByte();
+        return length == NO_LEADER ? null : new String(in.getRaw(length), UTF_8);
     }
 
     /**
@@ -257,22 +207,9 @@ final class RouterProtocol {
      * @throws IllegalArgumentException if it is malformed or of an unknown version
      */
     static Response decodeResponse(ByteBuffer bytes) {
-        if (bytes.remaining() < RESPONSE_HEADER) {
-            throw new IllegalArgumentException("response of " + bytes.remaining() + " bytes");
-        }
-        checkVersion(bytes.get());
-        Status status = Status.ofCode(bytes.get());
-        long term = bytes.getLong();
-        String leader = name(bytes);
-        byte[] body = new byte[bytes.remaining()];
-        bytes.get(body);
-        return new Response(status, term, leader, body);
-    }
-
-    private static void checkVersion(byte version) {
-        if (version != VERSION) {
-            throw new IllegalArgumentException("router protocol version " + version + "; this node speaks " + VERSION
-                    + ": run the same version of the library on all nodes");
-        }
+        return ByteReader.decode("response", bytes, in -> {
+            Status status = Status.ofCode(in.expectVersion(VERSION).getByte());
+            return new Response(status, in.getLong(), name(in), in.getRest());
+        });
     }
 }

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.MalformedCommandException;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryCodec;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -120,7 +120,7 @@ final class RouterServer {
             // An entry that cannot be read would end every replica that applies it, again after each restart. Damage is
             // not to be expected from a node, but commands of a newer version are.
             CommandCodec.decode(request.body());
-        } catch (MalformedCommandException e) {
+        } catch (MalformedMessageException e) {
             malformed(from, responder, e);
             return;
         }

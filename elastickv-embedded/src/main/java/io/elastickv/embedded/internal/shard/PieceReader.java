@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.ScanPosition;
 import io.elastickv.embedded.internal.command.StoredValue;
@@ -54,7 +55,7 @@ final class PieceReader {
                 return false;
             }
             slot[0] = of;
-            sum[0] += entry.size();
+            sum[0] += ByteWriter.sizeOf(entry);
             boolean enough = sum[0] > (of == first ? mostBytes : bytes) || ++count[0] > MAX_ENTRIES;
             if (enough) {
                 fits[0] = of - 1;

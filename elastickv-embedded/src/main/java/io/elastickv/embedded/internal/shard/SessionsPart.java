@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.shard;
 
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
-import io.elastickv.embedded.internal.command.MalformedCommandException;
 import io.elastickv.embedded.internal.command.ResultCodec;
 import io.elastickv.embedded.internal.storage.CheckpointFile;
 import io.elastickv.embedded.internal.storage.CheckpointInput;
@@ -226,7 +226,7 @@ final class SessionsPart implements CheckpointSource.Part {
     private static <T> T decode(CheckpointInput in, Function<byte[], T> codec, byte[] encoded) throws IOException {
         try {
             return codec.apply(encoded);
-        } catch (MalformedCommandException e) {
+        } catch (MalformedMessageException e) {
             throw in.damaged(String.valueOf(e.getMessage()));
         }
     }

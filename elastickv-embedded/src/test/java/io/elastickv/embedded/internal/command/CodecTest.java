@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -247,7 +248,7 @@ class CodecTest {
             byte[] prefix = Arrays.copyOf(good, length);
             assertThatThrownBy(() -> decode.apply(prefix))
                     .as("prefix of %d bytes", length)
-                    .isInstanceOf(MalformedCommandException.class);
+                    .isInstanceOf(MalformedMessageException.class);
         }
         int mutations = good.length > 1_000 ? 100 : MUTATIONS_PER_SAMPLE;
         for (int i = 0; i < mutations; i++) {
@@ -258,7 +259,7 @@ class CodecTest {
             try {
                 T decoded = decode.apply(bad);
                 assertThat(encode.apply(decoded)).as("seed %d", seed).isEqualTo(bad);
-            } catch (MalformedCommandException expected) {
+            } catch (MalformedMessageException expected) {
                 // refused
             } catch (RuntimeException | Error e) {
                 fail("seed " + seed + ": " + hex(Arrays.copyOf(bad, Math.min(bad.length, 200))), e);
@@ -271,10 +272,10 @@ class CodecTest {
         // A list of 2^31-1 keys, and a value of 16 MiB, in messages of a few bytes.
         assertThatThrownBy(() ->
                         CommandCodec.decode(HexFormat.of().parseHex("010000000000000000000000" + "06" + "ffffffff07")))
-                .isInstanceOf(MalformedCommandException.class);
+                .isInstanceOf(MalformedMessageException.class);
         assertThatThrownBy(() -> CommandCodec.decode(
                         HexFormat.of().parseHex("010000000000000000000000" + "01" + "016b" + "80808008")))
-                .isInstanceOf(MalformedCommandException.class);
+                .isInstanceOf(MalformedMessageException.class);
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -27,7 +28,7 @@ class PiecePartsTest {
         Piece whole = piece(10, 100, 10);
         List<Piece> parts = PieceParts.of(whole, 350);
         assertThat(parts).hasSizeGreaterThan(5).allSatisfy(part -> {
-            assertThat(part.size()).isLessThan(400);
+            assertThat(ByteWriter.sizeOf(part::write)).isLessThan(400);
             assertThat(part.logTimeMillis()).isEqualTo(7);
             assertThat(part.versionFloor()).isEqualTo(300);
         });

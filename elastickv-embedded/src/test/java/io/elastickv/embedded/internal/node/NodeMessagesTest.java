@@ -114,12 +114,12 @@ class NodeMessagesTest {
         hello[0] = 9;
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Hello.decode(ByteBuffer.wrap(hello)))
-                .withMessageContaining("hello of version 9");
+                .withMessageContaining("hello: of version 9");
         byte[] status = status().encode();
         status[0] = 9;
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> NodeStatus.decode(ByteBuffer.wrap(status)))
-                .withMessageContaining("status of version 9");
+                .withMessageContaining("status: of version 9");
     }
 
     @Test
@@ -156,6 +156,6 @@ class NodeMessagesTest {
         Hello large = new Hello("n1", "ab", false, new PeerAddress("h", 1), 8, 3, many, null);
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Hello.decode(ByteBuffer.wrap(large.encode())))
-                .withMessage("hello with 1025 seeds");
+                .withMessage("hello: 1025 seeds are too many");
     }
 }

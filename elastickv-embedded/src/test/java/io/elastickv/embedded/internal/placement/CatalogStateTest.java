@@ -250,7 +250,7 @@ class CatalogStateTest {
         assertRecord(records, "{c}node/n9", records.get("{c}node/n1"), "{c}node/n9 says it is n1");
         byte[] newer = records.get("{c}node/n1").clone();
         newer[0] = 2;
-        assertRecord(records, "{c}node/n1", newer, "{c}node/n1 is of version 2");
+        assertRecord(records, "{c}node/n1", newer, "{c}node/n1: of version 2");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> CatalogState.of(Map.of("{c}settings", records.get("{c}settings"))))
                 .withMessageContaining("no revision");

@@ -1,10 +1,8 @@
 package io.elastickv.embedded.internal.placement;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.placement.plan.Operation;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -134,13 +132,7 @@ public final class CrashingCatalogStore implements CatalogStore {
 
     /** The bytes of an operation as text, for {@link #begin}. */
     public static String text(Operation operation) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try {
-            OperationCodec.write(new DataOutputStream(bytes), operation);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return HexFormat.of().formatHex(bytes.toByteArray());
+        return HexFormat.of().formatHex(ByteWriter.encode(out -> OperationCodec.write(out, operation)));
     }
 
     /**
@@ -150,13 +142,7 @@ public final class CrashingCatalogStore implements CatalogStore {
      * @return its number
      */
     public long begin(String text) throws CatalogException {
-        Operation operation;
-        try {
-            operation = OperationCodec.read(
-                    new DataInputStream(new ByteArrayInputStream(HexFormat.of().parseHex(text))));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        Operation operation = ByteReader.decode("operation", HexFormat.of().parseHex(text), OperationCodec::read);
         for (int i = 0; ; i++) {
             try {
                 CatalogState state = load(CatalogState.EMPTY);

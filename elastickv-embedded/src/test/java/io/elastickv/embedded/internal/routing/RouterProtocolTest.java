@@ -104,7 +104,7 @@ class RouterProtocolTest {
                         .as("seed %d", seed)
                         .hasSizeLessThan(256);
             } catch (IllegalArgumentException expected) {
-                assertThat(expected).as("seed %d", seed).hasMessageMatching("(?s).*(response|slot).*");
+                assertThat(expected).as("seed %d", seed).hasMessageMatching("claims: .*");
             }
         }
     }
@@ -123,7 +123,7 @@ class RouterProtocolTest {
         bytes[0] = 1;
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> RouterProtocol.decodeRequest(ByteBuffer.wrap(bytes)))
-                .withMessageContaining("router protocol version 1")
+                .withMessageContaining("of version 1")
                 .withMessageContaining("same version of the library");
     }
 

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CommandResult.Written;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
-import io.elastickv.embedded.internal.command.MalformedCommandException;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -341,7 +341,7 @@ class ShardStateMachineTest {
     void anUnreadableEntryStopsTheReplica() {
         try (ShardFixture shard = new ShardFixture(StorageEngine.HEAP)) {
             assertThatThrownBy(() -> shard.machine.apply(1, new byte[] {9, 9}))
-                    .isInstanceOf(MalformedCommandException.class);
+                    .isInstanceOf(MalformedMessageException.class);
             assertThatThrownBy(() -> shard.get("a")).isInstanceOf(StorageException.class);
         }
     }

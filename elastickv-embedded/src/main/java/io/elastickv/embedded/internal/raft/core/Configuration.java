@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.raft.core;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -108,41 +108,11 @@ public record Configuration(long version, List<String> voters, List<String> lear
 
     /** As bytes. */
     public byte[] encode() {
-        List<byte[]> voterBytes = bytes(voters);
-        List<byte[]> learnerBytes = bytes(learners);
-        ByteBuffer out = ByteBuffer.allocate(1 + Long.BYTES + size(voterBytes) + size(learnerBytes));
-        out.put(FORMAT).putLong(version);
-        put(out, voterBytes);
-        put(out, learnerBytes);
-        return out.array();
-    }
-
-    private static List<byte[]> bytes(List<String> names) {
-        List<byte[]> all = new ArrayList<>(names.size());
-        for (String name : names) {
-            byte[] bytes = name.getBytes(UTF_8);
-            if (bytes.length > 0xFFFF) {
-                throw new IllegalArgumentException("a name of " + bytes.length + " bytes does not fit");
-            }
-            all.add(bytes);
-        }
-        return all;
-    }
-
-    private static int size(List<byte[]> names) {
-        int size = Short.BYTES;
-        for (byte[] name : names) {
-            size += Short.BYTES + name.length;
-        }
-        return size;
-    }
-
-    private static void put(ByteBuffer out, List<byte[]> names) {
-        out.putShort((short) names.size());
-        for (byte[] name : names) {
-            out.putShort((short) name.length);
-            out.put(name);
-        }
+        return ByteWriter.encode(out -> {
+            out.putByte(FORMAT).putLong(version);
+            out.putShort(voters.size()).putEach(voters, out::putUtf8);
+            out.putShort(learners.size()).putEach(learners, out::putUtf8);
+        });
     }
 
     /**
@@ -151,45 +121,10 @@ public record Configuration(long version, List<String> voters, List<String> lear
      * @throws MalformedMessageException if they are no configuration of a known version
      */
     public static Configuration decode(byte[] bytes) {
-        ByteBuffer in = ByteBuffer.wrap(bytes);
-        if (bytes.length == 0 || in.get() != FORMAT) {
-            throw new MalformedMessageException("a configuration of an unknown format");
-        }
-        if (in.remaining() < Long.BYTES) {
-            throw new MalformedMessageException("a configuration ends early");
-        }
-        long version = in.getLong();
-        List<String> voters = decodeNames(in);
-        List<String> learners = decodeNames(in);
-        if (in.hasRemaining()) {
-            throw new MalformedMessageException(in.remaining() + " bytes after a configuration");
-        }
-        try {
-            return new Configuration(version, voters, learners);
-        } catch (IllegalArgumentException e) {
-            throw new MalformedMessageException(String.valueOf(e.getMessage()));
-        }
-    }
-
-    private static List<String> decodeNames(ByteBuffer in) {
-        int count = getShort(in);
-        List<String> names = new ArrayList<>(Math.min(count, MAX_MEMBERS));
-        for (int i = 0; i < count; i++) {
-            int length = getShort(in);
-            if (length > in.remaining()) {
-                throw new MalformedMessageException("a configuration ends within a name");
-            }
-            byte[] name = new byte[length];
-            in.get(name);
-            names.add(new String(name, UTF_8));
-        }
-        return names;
-    }
-
-    private static int getShort(ByteBuffer in) {
-        if (in.remaining() < 2) {
-            throw new MalformedMessageException("a configuration ends early");
-        }
-        return in.getShort() & 0xFFFF;
+        return ByteReader.decode("configuration", bytes, in -> {
+            long version = in.expectVersion(FORMAT).getLong();
+            List<String> voters = in.getList(in.getShort(), in::getUtf8);
+            return new Configuration(version, voters, in.getList(in.getShort(), in::getUtf8));
+        });
     }
 }

@@ -1,0 +1,31 @@
+package io.elastickv.embedded.internal.command;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import java.util.List;
+
+/** Fields that many commands, queries and results have, read within their limits. */
+final class Fields {
+
+    private Fields() {}
+
+    static byte[] key(ByteReader in) {
+        return in.getBytes(CommandLimits.MAX_KEY_BYTES);
+    }
+
+    static byte[] value(ByteReader in) {
+        return in.getBytes(CommandLimits.MAX_VALUE_BYTES);
+    }
+
+    static int slot(ByteReader in) {
+        return in.getVarint(ScanPosition.SLOTS - 1);
+    }
+
+    static List<byte[]> keys(ByteReader in) {
+        return in.getList(in.getCount(2), () -> key(in));
+    }
+
+    static void putKeys(ByteWriter out, List<byte[]> keys) {
+        out.putVarint(keys.size()).putEach(keys, out::putBytes);
+    }
+}
