@@ -18,8 +18,10 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.OperationInfo;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.internal.common.GroupName;
 import java.net.URL;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +53,8 @@ final class ArchitectureTest {
             "raft.log",
             "raft.core",
             "codec",
-            "files");
+            "files",
+            "common");
 
     private static final Set<String> MAY_USE_API =
             Set.of("node", "backup", "placement", "placement.plan", "routing", "shard");
@@ -225,7 +228,9 @@ final class ArchitectureTest {
                                     "values of the API",
                                     type -> layer.equals("placement.plan")
                                             && (type.isEquivalentTo(Bytes.class)
-                                                    || type.isEquivalentTo(SlotRange.class))))));
+                                                    || type.isEquivalentTo(SlotRange.class)
+                                                    || type.isEquivalentTo(OperationInfo.Kind.class)
+                                                    || type.isEquivalentTo(GroupName.class))))));
             check(noClasses()
                     .that(in(layer))
                     .should()

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.CheckpointCallback;
-import io.elastickv.embedded.internal.raft.GroupName;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;

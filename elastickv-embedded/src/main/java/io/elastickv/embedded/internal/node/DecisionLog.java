@@ -23,7 +23,7 @@ final class DecisionLog implements EventSink {
                 "node {}: operation {} begins: {} ({}: {})",
                 self,
                 operation.id(),
-                Operations.of(operation).what(),
+                operation.operation().description(),
                 operation.by(),
                 operation.reason());
     }
@@ -36,7 +36,7 @@ final class DecisionLog implements EventSink {
                 operation.id(),
                 operation.outcome(),
                 operation.endedMillis() - operation.startedMillis(),
-                Operations.of(operation).what(),
+                operation.operation().description(),
                 operation.why().isEmpty() ? "" : ": " + operation.why());
     }
 

@@ -2,9 +2,9 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.ClusterEvents;
 import io.elastickv.api.ShardInfo;
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.placement.Catalog;
 import io.elastickv.embedded.internal.raft.GroupListener;
-import io.elastickv.embedded.internal.raft.GroupName;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;

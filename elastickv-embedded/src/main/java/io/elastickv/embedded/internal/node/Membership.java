@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.ShardInfo;
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Made;
 import io.elastickv.embedded.internal.placement.CatalogState;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.placement.Succession;
-import io.elastickv.embedded.internal.raft.GroupName;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.routing.RouteTable;

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.raft.GroupName;
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.CheckpointDirectory;

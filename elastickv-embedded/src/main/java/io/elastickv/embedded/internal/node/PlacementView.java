@@ -94,7 +94,7 @@ final class PlacementView {
                         .orElse("operation " + id + " is not known here yet"));
         if (ended.outcome() != PastOperation.Outcome.DONE) {
             throw new UnavailableException("operation " + id + ", "
-                    + Operations.of(ended).what() + ", is " + ended.outcome() + ": " + ended.why());
+                    + ended.operation().description() + ", is " + ended.outcome() + ": " + ended.why());
         }
     }
 
@@ -188,7 +188,7 @@ final class PlacementView {
                 state -> (state.revision() >= revision && !state.nodes().containsKey(node)) ? true : null,
                 () -> "node " + node + " still drains, and will go on to; running: "
                         + catalog.get().running().values().stream()
-                                .map(running -> Operations.of(running).what())
+                                .map(running -> running.operation().description())
                                 .toList()
                         + whatWaits());
     }

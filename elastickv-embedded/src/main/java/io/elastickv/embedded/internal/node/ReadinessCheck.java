@@ -2,11 +2,11 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.Readiness;
 import io.elastickv.api.ReplicaInfo;
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.placement.Catalog;
 import io.elastickv.embedded.internal.placement.CatalogState;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
-import io.elastickv.embedded.internal.raft.GroupName;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.routing.Timeouts;

@@ -1,12 +1,12 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Made;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.State;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.placement.Member;
 import io.elastickv.embedded.internal.placement.ReplicaKey;
-import io.elastickv.embedded.internal.raft.GroupName;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.MembershipCallback;

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.raft.GroupName;
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.StartingPoint;
 import io.elastickv.embedded.internal.raft.core.Configuration;

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.raft.GroupName;
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.shard.LoadedState;
 import io.elastickv.embedded.internal.storage.CheckpointDamagedException;
 import io.elastickv.embedded.internal.storage.CheckpointDirectory;

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.raft.GroupName;
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.storage.CheckpointDirectory.Hold;
 import io.elastickv.embedded.internal.storage.CheckpointManifest;
 import io.elastickv.embedded.internal.transport.Responder;

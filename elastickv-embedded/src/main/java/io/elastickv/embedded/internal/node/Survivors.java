@@ -2,9 +2,9 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.State;
-import io.elastickv.embedded.internal.raft.GroupName;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.nio.ByteBuffer;

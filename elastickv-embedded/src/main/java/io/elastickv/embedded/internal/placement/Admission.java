@@ -1,12 +1,12 @@
 package io.elastickv.embedded.internal.placement;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.placement.plan.Descriptions;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
-import io.elastickv.embedded.internal.raft.GroupName;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
@@ -20,7 +20,7 @@ final class Admission {
     Admission(Scene scene) {
         this.scene = scene;
         this.catalog = scene.catalog();
-        this.busy = Kinds.busy(catalog);
+        this.busy = catalog.busyGroups();
     }
 
     /**
@@ -50,7 +50,7 @@ final class Admission {
         } else {
             replicas(shard, operation);
         }
-        Kinds.addTo(busy, operation);
+        busy.addAll(operation.groups());
     }
 
     private CatalogShard shard(int id, long epoch) throws RefusedException {
@@ -67,10 +67,8 @@ final class Admission {
 
     private String doing(int shard) {
         for (Map.Entry<Long, CatalogOperation> running : catalog.running().entrySet()) {
-            Set<Integer> its = new HashSet<>();
-            Kinds.addTo(its, running.getValue().operation());
-            if (its.contains(shard)) {
-                return Words.of(running.getValue().operation()) + " (operation " + running.getKey() + ")";
+            if (running.getValue().operation().groups().contains(shard)) {
+                return running.getValue().operation().description() + " (operation " + running.getKey() + ")";
             }
         }
         return "an operation is about to begin with it";
@@ -78,21 +76,19 @@ final class Admission {
 
     private void replicas(CatalogShard shard, Operation operation) throws RefusedException {
         int id = shard.id();
-        if (!scene.members().containsKey(id)) {
+        Members known = scene.members().get(id);
+        if (known == null) {
             throw RefusedException.forNow("it is not known yet where " + name(id) + " has replicas");
         }
-        if (operation instanceof Operation.AddReplica add) {
-            target(id, add.node());
-        } else if (operation instanceof Operation.MoveReplica move) {
-            require(scene.replica(id, move.from()) != null, name(id) + " has no replica on " + move.from());
-            target(id, move.to());
-        } else if (operation instanceof Operation.ReplaceDeadReplica replace) {
-            require(scene.replica(id, replace.dead()) != null, name(id) + " has no replica on " + replace.dead());
-            target(id, replace.to());
-        } else if (operation instanceof Operation.RemoveReplica remove) {
-            Members known = scene.members().get(id);
-            require(known != null && known.on(remove.node()) != null, name(id) + " has no replica on " + remove.node());
-            require(known == null || known.replicas().size() > 1, name(id) + " has no other replica");
+        if (operation instanceof Operation.OfReplicas change) {
+            String removes = change.removes();
+            String adds = change.adds();
+            require(removes == null || scene.replica(id, removes) != null, name(id) + " has no replica on " + removes);
+            if (adds != null) {
+                target(id, adds);
+            } else {
+                require(known.replicas().size() > 1, name(id) + " has no other replica");
+            }
         } else if (operation instanceof Operation.TransferLeader transfer) {
             ReplicaState replica = scene.replica(id, transfer.to());
             require(
@@ -123,15 +119,15 @@ final class Admission {
                 shard.slots().contains(run.first())
                         && shard.slots().contains(run.last())
                         && SplitSteps.cut(shard.slots(), run) >= 0,
-                name(shard.id()) + " owns " + Words.slots(shard.slots()) + ": " + Words.slots(run)
+                name(shard.id()) + " owns " + Descriptions.slots(shard.slots()) + ": " + Descriptions.slots(run)
                         + " must be some of them, and not all");
     }
 
     private static void merge(CatalogShard left, CatalogShard right) throws RefusedException {
         require(
                 left.slots().last() + 1 == right.slots().first(),
-                name(right.id()) + " owns " + Words.slots(right.slots()) + ", which do not follow those of "
-                        + name(left.id()) + ", " + Words.slots(left.slots()));
+                name(right.id()) + " owns " + Descriptions.slots(right.slots()) + ", which do not follow those of "
+                        + name(left.id()) + ", " + Descriptions.slots(left.slots()));
     }
 
     private void admit(Operation.ReleaseNode release) throws RefusedException {
@@ -141,8 +137,8 @@ final class Admission {
                 "node " + release.node() + " does not drain");
         for (CatalogOperation running : catalog.running().values()) {
             require(
-                    !Kinds.concerns(running.operation(), release.node()),
-                    Words.of(running.operation()) + " (operation " + running.id() + ")");
+                    !running.operation().concerns(release.node()),
+                    running.operation().description() + " (operation " + running.id() + ")");
         }
         String why = scene.whyNotEmpty(release.node());
         require(why == null, "node " + release.node() + " is not empty: " + why);

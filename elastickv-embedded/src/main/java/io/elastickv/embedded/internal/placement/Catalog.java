@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.placement;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.raft.GroupName;
+import io.elastickv.embedded.internal.common.GroupName;
 import java.util.List;
 
 /**

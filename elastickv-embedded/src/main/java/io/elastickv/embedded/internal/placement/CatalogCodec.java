@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 import io.elastickv.embedded.internal.placement.plan.NodeState.Lifecycle;
+import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import io.elastickv.embedded.internal.placement.plan.ShardStamps;
 import java.util.List;
@@ -92,7 +93,7 @@ final class CatalogCodec {
     static byte[] encode(CatalogOperation operation) {
         return bytes(out -> {
             out.putLong(operation.id());
-            OperationCodec.write(out, operation.operation());
+            out.put(operation.operation());
             out.putText(operation.reason());
             out.putText(operation.by());
             out.putLong(operation.startedMillis());
@@ -116,7 +117,7 @@ final class CatalogCodec {
                 key,
                 value,
                 in -> new CatalogOperation(
-                        in.getLong(), OperationCodec.read(in), in.getText(), in.getText(), in.getLong(), at(in)));
+                        in.getLong(), Operation.read(in), in.getText(), in.getText(), in.getLong(), at(in)));
     }
 
     private static CatalogOperation.At at(ByteReader in) {
@@ -133,7 +134,7 @@ final class CatalogCodec {
     static byte[] encode(PastOperation past) {
         return bytes(out -> {
             out.putLong(past.id());
-            OperationCodec.write(out, past.operation());
+            out.put(past.operation());
             out.putText(past.reason());
             out.putText(past.by());
             out.putLong(past.startedMillis());
@@ -149,7 +150,7 @@ final class CatalogCodec {
                 value,
                 in -> new PastOperation(
                         in.getLong(),
-                        OperationCodec.read(in),
+                        Operation.read(in),
                         in.getText(),
                         in.getText(),
                         in.getLong(),
@@ -259,21 +260,21 @@ final class CatalogCodec {
 
     // Fields
 
-    static void writeRange(ByteWriter out, SlotRange range) {
+    private static void writeRange(ByteWriter out, SlotRange range) {
         out.putShort(range.first());
         out.putShort(range.last());
     }
 
-    static SlotRange readRange(ByteReader in) {
+    private static SlotRange readRange(ByteReader in) {
         return new SlotRange(in.getShort(), in.getShort());
     }
 
-    static void writeBytes(ByteWriter out, Bytes bytes) {
+    private static void writeBytes(ByteWriter out, Bytes bytes) {
         out.putInt(bytes.length());
         out.putRaw(bytes.toByteArray());
     }
 
-    static Bytes readBytes(ByteReader in) {
+    private static Bytes readBytes(ByteReader in) {
         return Bytes.copyOf(in.getRaw(in.getInt()));
     }
 

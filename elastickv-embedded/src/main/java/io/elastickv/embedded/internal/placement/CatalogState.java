@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.placement.plan.ShardStamps;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -344,9 +345,27 @@ public final class CatalogState {
         Set<Integer> strangers = new TreeSet<>(groups);
         strangers.removeIf(id -> id < 0 || id >= nextShard() || shards.containsKey(id));
         if (!strangers.isEmpty()) {
-            strangers.removeAll(Kinds.busy(this));
+            strangers.removeAll(busyGroups());
         }
         return strangers;
+    }
+
+    /** The groups that operations work on: no two work on the same one. */
+    Set<Integer> busyGroups() {
+        Set<Integer> busy = new HashSet<>();
+        for (CatalogOperation operation : running().values()) {
+            busy.addAll(operation.operation().groups());
+            if (operation.operation() instanceof Operation.SplitShard split) {
+                busy.add(operation.at().child());
+                // Once it is split, the shard that has the slots is to be handed over.
+                for (CatalogShard shard : shards.values()) {
+                    if (split.childSlots().contains(shard.slots())) {
+                        busy.add(shard.id());
+                    }
+                }
+            }
+        }
+        return busy;
     }
 
     /** The number that the next new shard gets. */

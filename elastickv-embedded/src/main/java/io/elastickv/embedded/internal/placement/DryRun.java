@@ -25,7 +25,7 @@ public record DryRun(Plan shards, Plan catalog, List<CatalogOperation> running, 
         StringBuilder text = new StringBuilder(shards.describe());
         catalog.operations()
                 .forEach(step -> text.append("do ")
-                        .append(Words.of(step.operation()))
+                        .append(step.operation().description())
                         .append(" (")
                         .append(step.rule())
                         .append("): ")
@@ -35,7 +35,7 @@ public record DryRun(Plan shards, Plan catalog, List<CatalogOperation> running, 
             text.append("running ")
                     .append(operation.id())
                     .append(": ")
-                    .append(Words.of(operation.operation()))
+                    .append(operation.operation().description())
                     .append(", ")
                     .append(operation.at().phase());
             String how = progress.get(operation.id());

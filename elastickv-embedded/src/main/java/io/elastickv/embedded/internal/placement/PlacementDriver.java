@@ -188,8 +188,8 @@ public final class PlacementDriver {
                 admission.admit(step.operation());
                 steps.add(step);
             } catch (RefusedException e) {
-                notDone.add(
-                        new Plan.NotDone(step.rule(), Words.of(step.operation()), String.valueOf(e.getMessage()), 1));
+                notDone.add(new Plan.NotDone(
+                        step.rule(), step.operation().description(), String.valueOf(e.getMessage()), 1));
             }
         }
         return new Plan(steps, notDone, plan.summary());
@@ -298,7 +298,7 @@ public final class PlacementDriver {
     }
 
     private long begin(Operation operation, String reason, String by, CatalogEdit edit, Changes changes, long now) {
-        CatalogOperation.At at = Kinds.of(operation).begin(operation, edit, now);
+        CatalogOperation.At at = Steps.of(operation).begin(operation, edit, now);
         CatalogOperation begun = new CatalogOperation(edit.takeOperation(), operation, reason, by, now, at);
         edit.put(begun);
         changes.begun.add(begun);
@@ -363,8 +363,8 @@ public final class PlacementDriver {
 
     /** A node that is not coming back and has nothing any more is no member any more. */
     private void leave(String node, Scene scene, CatalogEdit edit, Changes changes) {
-        boolean concerned =
-                state.running().values().stream().anyMatch(operation -> Kinds.concerns(operation.operation(), node));
+        boolean concerned = state.running().values().stream()
+                .anyMatch(operation -> operation.operation().concerns(node));
         if (!concerned && scene.whyNotEmpty(node) == null) {
             edit.removeNode(node);
             changes.decided.add("node " + node + " is gone and has nothing any more: it is no member any more");

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.placement;
 
 import io.elastickv.embedded.internal.placement.plan.Operation;
+import io.elastickv.embedded.internal.placement.plan.Operation.OfReplicas;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Adds, removes, moves and replaces replicas: always adds before it removes, and hands the leadership over before it removes
@@ -10,34 +10,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicaSteps implements Steps {
 
-    /** What the operation adds and removes. */
-    private record Task(
-            int shard, @Nullable String adds, @Nullable String removes) {
-
-        static Task of(Operation operation) {
-            if (operation instanceof Operation.AddReplica add) {
-                return new Task(add.shard(), add.node(), null);
-            } else if (operation instanceof Operation.RemoveReplica remove) {
-                return new Task(remove.shard(), null, remove.node());
-            } else if (operation instanceof Operation.MoveReplica move) {
-                return new Task(move.shard(), move.to(), move.from());
-            } else if (operation instanceof Operation.ReplaceDeadReplica replace) {
-                return new Task(replace.shard(), replace.to(), replace.dead());
-            }
-            throw new IllegalArgumentException("not about replicas: " + operation);
-        }
-    }
-
     @Override
     public CatalogOperation.At begin(Operation operation, CatalogEdit edit, long now) {
-        return CatalogOperation.At.first(Task.of(operation).adds == null ? Phase.REMOVE : Phase.ADD, now);
+        return CatalogOperation.At.first(((OfReplicas) operation).adds() == null ? Phase.REMOVE : Phase.ADD, now);
     }
 
     @Override
     public Advance step(CatalogOperation operation, Scene scene, Attempt attempt) {
-        Task task = Task.of(operation.operation());
-        String adds = task.adds;
-        String removes = task.removes;
+        OfReplicas task = (OfReplicas) operation.operation();
+        String adds = task.adds();
+        String removes = task.removes();
         return switch (operation.at().phase()) {
             case ADD -> adds == null ? Advance.STAY : add(operation, task, adds, scene, attempt);
             case TAKE_BACK -> adds == null ? Advance.STAY : takeBack(operation, task, adds, scene, attempt);
@@ -47,17 +29,17 @@ final class ReplicaSteps implements Steps {
 
     @Override
     public Advance giveUp(CatalogOperation operation, Scene scene, Attempt attempt, String why) {
-        Task task = Task.of(operation.operation());
+        OfReplicas task = (OfReplicas) operation.operation();
         return switch (operation.at().phase()) {
             case ADD -> takingBack(operation, task, scene, why);
             case TAKE_BACK ->
                 Advance.failed(
                         operation.at().note() + "; what it had begun could not be taken back: " + why,
-                        edit -> Steps.stampFailure(edit, task.shard, scene.now()));
+                        edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
             default ->
                 Advance.failed(
-                        task.adds == null ? why : "the new replica votes, the old one is still there: " + why,
-                        edit -> Steps.stampFailure(edit, task.shard, scene.now()));
+                        task.adds() == null ? why : "the new replica votes, the old one is still there: " + why,
+                        edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
         };
     }
 
@@ -67,12 +49,12 @@ final class ReplicaSteps implements Steps {
         return operation.at().number() > 0;
     }
 
-    private static Advance add(CatalogOperation operation, Task task, String node, Scene scene, Attempt attempt) {
+    private static Advance add(CatalogOperation operation, OfReplicas task, String node, Scene scene, Attempt attempt) {
         CatalogNode target = scene.catalog().nodes().get(node);
         if (target == null) {
             return takingBack(operation, task, scene, "node " + node + " is no member any more");
         }
-        Answer answer = attempt.heard(scene.actions().addReplica(task.shard, node), scene.now());
+        Answer answer = attempt.heard(scene.actions().addReplica(task.shard(), node), scene.now());
         return switch (answer.result()) {
             case DONE -> added(operation, task, scene);
             case IMPOSSIBLE -> takingBack(operation, task, scene, answer.text());
@@ -80,29 +62,30 @@ final class ReplicaSteps implements Steps {
         };
     }
 
-    private static Advance added(CatalogOperation operation, Task task, Scene scene) {
-        if (task.removes != null) {
+    private static Advance added(CatalogOperation operation, OfReplicas task, Scene scene) {
+        if (task.removes() != null) {
             return Advance.to(operation.at().then(Phase.REMOVE, scene.now()));
         }
-        return Advance.done("", edit -> stampMove(edit, task.shard, scene.now()));
+        return Advance.done("", edit -> stampMove(edit, task.shard(), scene.now()));
     }
 
-    private static Advance takingBack(CatalogOperation operation, Task task, Scene scene, String why) {
+    private static Advance takingBack(CatalogOperation operation, OfReplicas task, Scene scene, String why) {
         return Advance.to(operation.at().then(Phase.TAKE_BACK, scene.now()).noting(why), edit -> {
-            CatalogNode target = task.adds == null ? null : edit.node(task.adds);
+            CatalogNode target = task.adds() == null ? null : edit.node(task.adds());
             if (target != null) {
                 edit.put(target.refused(scene.now()));
             }
         });
     }
 
-    private static Advance takeBack(CatalogOperation operation, Task task, String node, Scene scene, Attempt attempt) {
-        ReplicaState replica = scene.replica(task.shard, node);
+    private static Advance takeBack(
+            CatalogOperation operation, OfReplicas task, String node, Scene scene, Attempt attempt) {
+        ReplicaState replica = scene.replica(task.shard(), node);
         if (replica != null && replica.voter()) {
             // It came to vote after all. Forward is the shorter way.
             return added(operation, task, scene);
         }
-        Answer answer = attempt.heard(scene.actions().removeReplica(task.shard, node), scene.now());
+        Answer answer = attempt.heard(scene.actions().removeReplica(task.shard(), node), scene.now());
         String why = operation.at().note();
         return switch (answer.result()) {
             case DONE -> {
@@ -110,48 +93,49 @@ final class ReplicaSteps implements Steps {
                 yield attempt.hasSettled(scene)
                                 && scene.now() - scene.tenure().seenSince(operation)
                                         >= scene.settings().settleMillis()
-                        ? Advance.undone(why, edit -> Steps.stampFailure(edit, task.shard, scene.now()))
+                        ? Advance.undone(why, edit -> Steps.stampFailure(edit, task.shard(), scene.now()))
                         : Advance.STAY;
             }
             case IMPOSSIBLE ->
                 Advance.failed(
                         why + "; it cannot be taken back: " + answer.text(),
-                        edit -> Steps.stampFailure(edit, task.shard, scene.now()));
+                        edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
             default -> Advance.STAY;
         };
     }
 
-    private static Advance remove(Task task, String node, Scene scene, Attempt attempt) {
-        String leader = scene.leaderOf(task.shard);
+    private static Advance remove(OfReplicas task, String node, Scene scene, Attempt attempt) {
+        String leader = scene.leaderOf(task.shard());
         // The new replica is to lead, unless it turns out that it does not.
-        boolean able = task.adds != null
-                && scene.isUp(task.adds)
+        boolean able = task.adds() != null
+                && scene.isUp(task.adds())
                 && !attempt.hasStalled(scene.settings().stallMillis(), scene.now());
-        String added = able ? task.adds : null;
+        String added = able ? task.adds() : null;
         String heir = null;
         if (node.equals(leader)) {
-            heir = added != null ? added : scene.heir(task.shard, node);
+            heir = added != null ? added : scene.heir(task.shard(), node);
             if (heir == null) {
                 attempt.heard(Answer.underWay("it leads, and no other replica could"), scene.now());
                 return Advance.STAY;
             }
-            if (!attempt.heard(scene.actions().transfer(task.shard, heir), scene.now())
+            if (!attempt.heard(scene.actions().transfer(task.shard(), heir), scene.now())
                     .isDone()) {
                 return Advance.STAY;
             }
         }
         String successor = heir != null ? heir : added != null ? added : leader;
-        Answer answer = attempt.heard(scene.actions().removeReplica(task.shard, node), scene.now());
+        Answer answer = attempt.heard(scene.actions().removeReplica(task.shard(), node), scene.now());
         return switch (answer.result()) {
             case DONE ->
                 Advance.done("", edit -> {
-                    CatalogShard shard = edit.group(task.shard);
+                    CatalogShard shard = edit.group(task.shard());
                     if (shard != null && node.equals(shard.preferredLeader())) {
                         edit.put(shard.preferring(successor));
                     }
-                    stampMove(edit, task.shard, scene.now());
+                    stampMove(edit, task.shard(), scene.now());
                 });
-            case IMPOSSIBLE -> Advance.failed(answer.text(), edit -> Steps.stampFailure(edit, task.shard, scene.now()));
+            case IMPOSSIBLE ->
+                Advance.failed(answer.text(), edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
             default -> Advance.STAY;
         };
     }

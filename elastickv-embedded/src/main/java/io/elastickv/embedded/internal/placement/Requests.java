@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.placement;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.placement.plan.Automation;
+import io.elastickv.embedded.internal.placement.plan.Descriptions;
 import io.elastickv.embedded.internal.placement.plan.NodeState.Lifecycle;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
@@ -93,7 +94,7 @@ final class Requests {
             CatalogShard shard = shard(split.shard());
             int last = shard.slots().last();
             if (split.firstSlot() <= shard.slots().first() || split.firstSlot() > last) {
-                throw new RefusedException("shard " + shard.id() + " owns " + Words.slots(shard.slots())
+                throw new RefusedException("shard " + shard.id() + " owns " + Descriptions.slots(shard.slots())
                         + ": the first slot of the new one must be one of them, but not the first");
             }
             return new Operation.SplitShard(
@@ -108,10 +109,10 @@ final class Requests {
             }
             if (merge.right() != CatalogOperation.NO_SHARD) {
                 throw new RefusedException("shard " + merge.right() + " does not follow shard " + left.id()
-                        + ", which owns " + Words.slots(left.slots()));
+                        + ", which owns " + Descriptions.slots(left.slots()));
             }
             throw new RefusedException(
-                    "no shard follows shard " + left.id() + ", which owns " + Words.slots(left.slots()));
+                    "no shard follows shard " + left.id() + ", which owns " + Descriptions.slots(left.slots()));
         } else if (request instanceof Request.Add add) {
             return new Operation.AddReplica(add.shard(), shard(add.shard()).epoch(), add.node());
         } else if (request instanceof Request.Remove remove) {

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.placement;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
-import io.elastickv.embedded.internal.raft.GroupName;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

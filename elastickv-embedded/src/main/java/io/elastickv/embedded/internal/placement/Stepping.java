@@ -38,7 +38,7 @@ final class Stepping {
     }
 
     void refused(Operation operation, RefusedException why) {
-        LOG.debug("not begun: {}: {}", Words.of(operation), why.getMessage());
+        LOG.debug("not begun: {}: {}", operation.description(), why.getMessage());
     }
 
     /** By the numbers of the operations, how far they are. */
@@ -106,7 +106,7 @@ final class Stepping {
         }
         Attempt attempt = attempt(operation, scene.now());
         Advance advance =
-                Kinds.of(operation.operation()).giveUp(operation, scene, attempt, "an operator has abandoned it");
+                Steps.of(operation.operation()).giveUp(operation, scene, attempt, "an operator has abandoned it");
         if (advance.stays()) {
             throw new RefusedException("operation " + id + " can only go forward from where it is ("
                     + operation.at().phase() + "), or it is not known yet whether it can be undone");
@@ -124,10 +124,10 @@ final class Stepping {
     }
 
     private static Advance step(CatalogOperation operation, Scene scene, Attempt attempt) {
-        Steps steps = Kinds.of(operation.operation());
+        Steps steps = Steps.of(operation.operation());
         try {
             Advance advance = steps.step(operation, scene, attempt);
-            long limit = Kinds.limitMillis(operation, scene.settings());
+            long limit = limitMillis(operation, scene.settings());
             if (!advance.stays() || !attempt.hasStalled(limit, scene.now())) {
                 return advance;
             }
@@ -138,7 +138,7 @@ final class Stepping {
                 LOG.warn(
                         "operation {} goes on trying, as it cannot be given up where it is: {}: {}",
                         operation.id(),
-                        Words.of(operation.operation()),
+                        operation.operation().description(),
                         why);
                 return operation.at().note().isEmpty()
                         ? Advance.to(operation.at().noting(why))
@@ -146,7 +146,11 @@ final class Stepping {
             }
             return advance;
         } catch (RuntimeException e) {
-            LOG.error("operation {}: {}: a step failed", operation.id(), Words.of(operation.operation()), e);
+            LOG.error(
+                    "operation {}: {}: a step failed",
+                    operation.id(),
+                    operation.operation().description(),
+                    e);
             return Advance.STAY;
         }
     }
@@ -192,5 +196,11 @@ final class Stepping {
         PastOperation past = operation.ended(advance.outcome(), advance.why(), scene.now());
         edit.end(past);
         return List.of(past);
+    }
+
+    /** How long it may be without progress where it is. */
+    private static long limitMillis(CatalogOperation operation, DriverSettings settings) {
+        Phase phase = operation.at().phase();
+        return phase == Phase.TRANSFER || phase == Phase.HAND_OVER ? settings.transferMillis() : settings.stallMillis();
     }
 }

@@ -58,4 +58,15 @@ interface Steps {
             edit.put(shard.with(shard.stamps().failed(now)));
         }
     }
+
+    /** The steps of {@code operation}; they keep no state. */
+    static Steps of(Operation operation) {
+        return switch (operation.kind()) {
+            case ADD_REPLICA, REMOVE_REPLICA, MOVE_REPLICA, REPLACE_REPLICA -> new ReplicaSteps();
+            case TRANSFER_LEADER -> new TransferSteps();
+            case SPLIT_SHARD -> new SplitSteps();
+            case MERGE_SHARDS -> new MergeSteps();
+            case RELIEVE_KEY, END_RELIEF, RELEASE_NODE -> new RecordSteps();
+        };
+    }
 }

@@ -26,7 +26,7 @@ final class Strays {
 
     /** Deletes what nodes have kept of shards that are no more, once they answer. */
     static void bury(Scene scene, CatalogEdit edit) {
-        Set<Integer> busy = Kinds.busy(scene.catalog());
+        Set<Integer> busy = scene.catalog().busyGroups();
         for (Grave grave : scene.catalog().graves().values()) {
             if (busy.contains(grave.shard())) {
                 continue;

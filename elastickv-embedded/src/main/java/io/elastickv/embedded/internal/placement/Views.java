@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.placement;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 import io.elastickv.embedded.internal.placement.plan.CatalogView;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
-import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.PlanSettings;
 import io.elastickv.embedded.internal.placement.plan.RunningOperation;
 import io.elastickv.embedded.internal.placement.plan.ShardState;
@@ -104,8 +103,8 @@ final class Views {
     private List<RunningOperation> running(boolean ofTheCatalog) {
         List<RunningOperation> running = new ArrayList<>();
         for (CatalogOperation operation : scene.catalog().running().values()) {
-            boolean its = operation.operation() instanceof Operation.OfShard of && of.shard() == Catalog.GROUP;
-            if (its == ofTheCatalog || !(operation.operation() instanceof Operation.OfShard)) {
+            boolean its = operation.operation().groups().contains(Catalog.GROUP);
+            if (its == ofTheCatalog || operation.operation().groups().isEmpty()) {
                 running.add(operation.toRunning());
             }
         }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

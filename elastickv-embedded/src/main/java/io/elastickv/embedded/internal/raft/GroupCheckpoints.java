@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Capture;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Incoming;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.core.PeerProgress;
 import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.core.Role;

@@ -4,7 +4,7 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.raft.GroupName;
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import java.time.Duration;
 

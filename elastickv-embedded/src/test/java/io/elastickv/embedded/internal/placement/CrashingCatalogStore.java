@@ -132,7 +132,7 @@ public final class CrashingCatalogStore implements CatalogStore {
 
     /** The bytes of an operation as text, for {@link #begin}. */
     public static String text(Operation operation) {
-        return HexFormat.of().formatHex(ByteWriter.encode(out -> OperationCodec.write(out, operation)));
+        return HexFormat.of().formatHex(ByteWriter.encode(operation));
     }
 
     /**
@@ -142,13 +142,13 @@ public final class CrashingCatalogStore implements CatalogStore {
      * @return its number
      */
     public long begin(String text) throws CatalogException {
-        Operation operation = ByteReader.decode("operation", HexFormat.of().parseHex(text), OperationCodec::read);
+        Operation operation = ByteReader.decode("operation", HexFormat.of().parseHex(text), Operation::read);
         for (int i = 0; ; i++) {
             try {
                 CatalogState state = load(CatalogState.EMPTY);
                 long now = System.currentTimeMillis();
                 CatalogEdit edit = state.edit();
-                CatalogOperation.At at = Kinds.of(operation).begin(operation, edit, now);
+                CatalogOperation.At at = Steps.of(operation).begin(operation, edit, now);
                 long id = edit.takeOperation();
                 edit.put(new CatalogOperation(id, operation, "a test asked for it", "TEST", now, at));
                 commit(state, edit.toDelta(now));

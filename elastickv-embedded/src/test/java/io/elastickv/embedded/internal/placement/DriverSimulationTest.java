@@ -154,7 +154,7 @@ class DriverSimulationTest {
         }
 
         private void window(CatalogShard shard, String node) {
-            if (shard.slots().size() < 3 || Kinds.busy(rig.state()).contains(shard.id())) {
+            if (shard.slots().size() < 3 || rig.state().busyGroups().contains(shard.id())) {
                 return;
             }
             int first = shard.slots().first() + random.nextInt(shard.slots().size() - 1);

@@ -114,36 +114,19 @@ final class DrainRule {
                             shards.state(shard).id(), shards.state(shard).epoch(), nodes.name(node), to),
                     nodes.name(node) + " drains and has " + (int) nodes.replicas[node] + " replicas left; " + to
                             + " has the most room and fetches "
-                            + Words.bytes(shards.state(shard).sizeBytes()));
+                            + Descriptions.bytes(shards.state(shard).sizeBytes()));
         }
     }
 
     private void release(int node) {
         String name = nodes.name(node);
         for (RunningOperation running : round.running) {
-            if (concerns(running.operation(), name)) {
+            if (running.operation().concerns(name)) {
                 return;
             }
         }
         if (round.ledger.refusesOperation() == null) {
             round.add(RULE, new Operation.ReleaseNode(name), name + " drains and has no replica left");
         }
-    }
-
-    private static boolean concerns(Operation operation, String node) {
-        if (operation instanceof Operation.ReleaseNode release) {
-            return release.node().equals(node);
-        }
-        if (operation instanceof Operation.AddReplica add) {
-            return add.node().equals(node);
-        }
-        if (operation instanceof Operation.MoveReplica move) {
-            return move.to().equals(node) || move.from().equals(node);
-        }
-        if (operation instanceof Operation.ReplaceDeadReplica replace) {
-            return replace.to().equals(node) || replace.dead().equals(node);
-        }
-        return operation instanceof Operation.RemoveReplica remove
-                && remove.node().equals(node);
     }
 }

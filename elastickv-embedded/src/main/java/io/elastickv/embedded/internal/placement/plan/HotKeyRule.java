@@ -37,8 +37,8 @@ final class HotKeyRule {
                         RULE,
                         new Operation.RelieveKey(
                                 shards.state(s).id(), shards.state(s).epoch(), key.slot(), key.key()),
-                        "one key in slot " + key.slot() + " carries " + Words.percent(share(s, key)) + " of its "
-                                + Words.count(shards.load(s).opsPerSecond())
+                        "one key in slot " + key.slot() + " carries " + Descriptions.percent(share(s, key)) + " of its "
+                                + Descriptions.count(shards.load(s).opsPerSecond())
                                 + " operations/s: no split could divide them");
             }
         }
@@ -80,8 +80,8 @@ final class HotKeyRule {
                         RULE,
                         new Operation.EndRelief(
                                 shards.state(shard).id(), shards.state(shard).epoch(), relieved.slot(), relieved.key()),
-                        "the key in slot " + relieved.slot() + " carries " + Words.percent(share) + " of "
-                                + Words.count(ops) + " operations/s now");
+                        "the key in slot " + relieved.slot() + " carries " + Descriptions.percent(share) + " of "
+                                + Descriptions.count(ops) + " operations/s now");
             }
         }
     }

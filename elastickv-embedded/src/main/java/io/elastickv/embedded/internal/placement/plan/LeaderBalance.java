@@ -164,7 +164,8 @@ final class LeaderBalance {
         for (int n = 0; n < nodes.size; n++) {
             double share = nodes.load[n] / round.meanLoad;
             if (nodes.isUp(n) && share > balance.start()) {
-                String why = "it carries " + Words.share(share) + " of the mean load, but " + round.shortage.whyNot(n);
+                String why = "it carries " + Descriptions.share(share) + " of the mean load, but "
+                        + round.shortage.whyNot(n);
                 round.leave(RULE, "node " + nodes.name(n), why);
             }
         }
@@ -301,12 +302,14 @@ final class LeaderBalance {
     private void transfer(Measure measure) {
         int from = shards.leader[bestShard];
         String figures = measure.unit.equals("leaders")
-                ? nodes.name(from) + " leads " + Words.count(measure.ofNode[from]) + ", " + nodes.name(bestTo) + " "
-                        + Words.count(measure.ofNode[bestTo]) + ", the mean is " + Words.share(measure.mean)
-                : nodes.name(from) + " carries " + Words.share(measure.ofNode[from] / measure.mean) + " of the mean "
+                ? nodes.name(from) + " leads " + Descriptions.count(measure.ofNode[from]) + ", " + nodes.name(bestTo)
+                        + " " + Descriptions.count(measure.ofNode[bestTo]) + ", the mean is "
+                        + Descriptions.share(measure.mean)
+                : nodes.name(from) + " carries " + Descriptions.share(measure.ofNode[from] / measure.mean)
+                        + " of the mean "
                         + measure.unit + ", " + nodes.name(bestTo) + " "
-                        + Words.share(measure.ofNode[bestTo] / measure.mean) + "; leading it is "
-                        + Words.share(measure.ofShard[bestShard] / measure.mean);
+                        + Descriptions.share(measure.ofNode[bestTo] / measure.mean) + "; leading it is "
+                        + Descriptions.share(measure.ofShard[bestShard] / measure.mean);
         add(bestShard, bestTo, figures);
     }
 

@@ -37,7 +37,8 @@ final class Ledger {
             return "budget: " + moves + " of " + budgets.moves() + " moves at once";
         }
         if (bytes > 0 && bytes + size > budgets.bytesInFlight()) {
-            return "budget: " + Words.bytes(bytes) + " of " + Words.bytes(budgets.bytesInFlight()) + " in flight";
+            return "budget: " + Descriptions.bytes(bytes) + " of " + Descriptions.bytes(budgets.bytesInFlight())
+                    + " in flight";
         }
         return null;
     }

@@ -113,14 +113,14 @@ final class MergeRule {
                             shards.state(right).id(),
                             shards.state(right).epoch()),
                     "it and shard " + shards.state(right).id() + " have had less than "
-                            + Words.count(settings.coldOpsPerSecond()) + " operations/s for "
+                            + Descriptions.count(settings.coldOpsPerSecond()) + " operations/s for "
                             + (round.now
                                             - Math.max(
                                                     shards.load(left).coldSinceMillis(),
                                                     shards.load(right).coldSinceMillis()))
                                     / 1000
                             + " s, together "
-                            + Words.bytes(shards.state(left).sizeBytes()
+                            + Descriptions.bytes(shards.state(left).sizeBytes()
                                     + shards.state(right).sizeBytes()));
             remaining--;
         }

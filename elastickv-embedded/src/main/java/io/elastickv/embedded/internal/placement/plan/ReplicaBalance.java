@@ -241,14 +241,15 @@ final class ReplicaBalance {
     private void move(int from) {
         int shard = bestShard;
         ShardState state = shards.state(shard);
-        String moving = "moving it takes " + Words.bytes(state.sizeBytes());
+        String moving = "moving it takes " + Descriptions.bytes(state.sizeBytes());
         String figures = byLoad
-                ? nodes.name(from) + " carries " + Words.share(metric[from] / mean) + " of the mean load, "
-                        + nodes.name(bestTo) + " " + Words.share(metric[bestTo] / mean) + "; " + moving
-                        + " and shifts " + Words.share(cost(shard, from) / mean)
+                ? nodes.name(from) + " carries " + Descriptions.share(metric[from] / mean) + " of the mean load, "
+                        + nodes.name(bestTo) + " " + Descriptions.share(metric[bestTo] / mean) + "; " + moving
+                        + " and shifts " + Descriptions.share(cost(shard, from) / mean)
                         + (shards.leader[shard] == from ? ", with its leadership" : "")
-                : nodes.name(from) + " has " + Words.count(metric[from]) + " replicas, " + nodes.name(bestTo) + " "
-                        + Words.count(metric[bestTo]) + ", the mean is " + Words.share(mean) + "; " + moving;
+                : nodes.name(from) + " has " + Descriptions.count(metric[from]) + " replicas, " + nodes.name(bestTo)
+                        + " " + Descriptions.count(metric[bestTo]) + ", the mean is " + Descriptions.share(mean) + "; "
+                        + moving;
         round.add(
                 rule,
                 new Operation.MoveReplica(state.id(), state.epoch(), nodes.name(from), nodes.name(bestTo)),

@@ -127,7 +127,7 @@ final class ReplicationRule {
                 new Operation.ReplaceDeadReplica(id(shard), epoch(shard), dead, to),
                 "node " + dead + " " + absence(shard, lost) + ", " + present + " of " + factor
                         + " replicas are left; " + to + " fetches "
-                        + Words.bytes(shards.state(shard).sizeBytes()));
+                        + Descriptions.bytes(shards.state(shard).sizeBytes()));
     }
 
     private String absence(int shard, int lost) {
@@ -152,7 +152,7 @@ final class ReplicationRule {
                 RULE,
                 new Operation.AddReplica(id(shard), epoch(shard), to),
                 present + " of " + factor + " replicas; " + to + " has the most room and fetches "
-                        + Words.bytes(shards.state(shard).sizeBytes()));
+                        + Descriptions.bytes(shards.state(shard).sizeBytes()));
     }
 
     /** Removes the one that is worth least: on a node that does not answer, drains, shares its zone, has the most to do. */

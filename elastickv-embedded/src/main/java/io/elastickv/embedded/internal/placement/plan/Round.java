@@ -65,7 +65,8 @@ final class Round {
         if (allowed) {
             steps.add(new Plan.Step(rule, operation, reason));
         } else {
-            String switched = "automation is " + settings.automation() + "; otherwise: " + operation + ", as " + reason;
+            String switched = "automation is " + settings.automation() + "; otherwise: " + operation.description()
+                    + ", as " + reason;
             leave(rule, operation instanceof Operation.OfShard of ? "shard " + of.shard() : "the cluster", switched);
         }
         expect(operation);
@@ -104,7 +105,7 @@ final class Round {
         String summary = nodes.activeCount + " of " + nodes.size + " nodes active, " + shards.size + " shards, "
                 + running.size() + " operations running, "
                 + (loaded
-                        ? "the most loaded node is expected at " + Words.share(most / meanLoad) + " of the mean"
+                        ? "the most loaded node is expected at " + Descriptions.share(most / meanLoad) + " of the mean"
                         : "no load to speak of");
         return new Plan(steps, List.copyOf(left), summary);
     }

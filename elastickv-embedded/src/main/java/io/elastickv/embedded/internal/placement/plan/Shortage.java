@@ -93,7 +93,7 @@ final class Shortage {
     /** Why the load of a node is no reason. */
     String whyNot(int node) {
         return use[node] < scarce
-                ? "only " + Words.percent(use[node]) + " of its capacity is in use"
+                ? "only " + Descriptions.percent(use[node]) + " of its capacity is in use"
                 : "no other node has capacity left for it";
     }
 }

@@ -139,16 +139,16 @@ final class SplitRule {
         }
         SplitPoint point = SplitPoint.byLoad(shards.state(shard).slots(), loads, settings.imbalance());
         if (point == null) {
-            round.leave(RULE, shard, "no split of it is more even than " + Words.percent(settings.imbalance()));
+            round.leave(RULE, shard, "no split of it is more even than " + Descriptions.percent(settings.imbalance()));
             return;
         }
-        String why = "it carries " + Words.share(shards.costOn(shard, node) / round.meanLoad)
+        String why = "it carries " + Descriptions.share(shards.costOn(shard, node) / round.meanLoad)
                 + " of the mean of a node, " + nodes.name(node) + " is at "
-                + Words.share(nodes.load[node] / round.meanLoad) + "; "
+                + Descriptions.share(nodes.load[node] / round.meanLoad) + "; "
                 + (point.isolated() >= 0
-                        ? "slot " + point.isolated() + " is isolated with " + Words.percent(point.part())
+                        ? "slot " + point.isolated() + " is isolated with " + Descriptions.percent(point.part())
                                 + " of its load"
-                        : "the new shard gets " + Words.percent(point.part()) + " of its load");
+                        : "the new shard gets " + Descriptions.percent(point.part()) + " of its load");
         split(shard, point, heir(shard, point.part(), true), why);
     }
 
@@ -203,10 +203,10 @@ final class SplitRule {
                     shards.load(best).slots(),
                     most / (shards.leadCost[best] * shards.steadiness[best]));
             if (point != null) {
-                String why = nodes.name(high) + " leads " + Words.share(nodes.steadyLead[high] / mean)
-                        + " of the mean, " + nodes.name(to) + " " + Words.share(nodes.steadyLead[to] / mean)
+                String why = nodes.name(high) + " leads " + Descriptions.share(nodes.steadyLead[high] / mean)
+                        + " of the mean, " + nodes.name(to) + " " + Descriptions.share(nodes.steadyLead[to] / mean)
                         + ", and no whole shard would make it more even; the new one gets "
-                        + Words.percent(point.part()) + " of its load";
+                        + Descriptions.percent(point.part()) + " of its load";
                 split(best, point, to, why);
             }
         }
@@ -239,8 +239,8 @@ final class SplitRule {
                 shard,
                 point,
                 heir(shard, point.part(), false),
-                "it has " + Words.bytes(shards.state(shard).sizeBytes()) + ", more than "
-                        + Words.bytes(settings.maxBytes()));
+                "it has " + Descriptions.bytes(shards.state(shard).sizeBytes()) + ", more than "
+                        + Descriptions.bytes(settings.maxBytes()));
     }
 
     private void split(int shard, SplitPoint point, int to, String why) {

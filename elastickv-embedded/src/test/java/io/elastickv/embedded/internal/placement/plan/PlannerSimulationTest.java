@@ -237,8 +237,8 @@ final class PlannerSimulationTest {
         cluster.steps(600);
         long minimum = 300 * 64 * MIB / 6;
         double ratio = (double) cluster.bytesMoved / minimum;
-        System.out.println("a sixth node: moved " + Words.share(ratio) + " of the minimum, " + cluster.counts + " "
-                + cluster.shares());
+        System.out.println("a sixth node: moved " + Descriptions.share(ratio) + " of the minimum, " + cluster.counts
+                + " " + cluster.shares());
         assertThat(ratio).isBetween(0.75, 1.15);
         assertLeadersWithin(cluster, 0.10);
         int before = cluster.started;

@@ -563,7 +563,8 @@ final class PlannerTest {
         down("d", settings.graceMillis());
         settings = settings.with(Automation.OFF);
         assertThat(operations()).isEmpty();
-        assertThat(plan().describe()).contains("automation is OFF", "SplitShard[shard=1", "ReplaceDeadReplica[shard=2");
+        assertThat(plan().describe())
+                .contains("automation is OFF", "of shard 1 become a shard", "replica of shard 2 on c");
         settings = settings.with(Automation.REPAIRS);
         assertThat(operations()).containsExactly(new Operation.ReplaceDeadReplica(2, 1, "d", "c"));
     }

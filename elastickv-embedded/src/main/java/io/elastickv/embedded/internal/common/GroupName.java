@@ -1,4 +1,4 @@
-package io.elastickv.embedded.internal.raft;
+package io.elastickv.embedded.internal.common;
 
 /** What people call a group: they know shards, which have their group's number, and the catalog. */
 public final class GroupName {

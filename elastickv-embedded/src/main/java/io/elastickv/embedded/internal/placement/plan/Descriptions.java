@@ -1,9 +1,11 @@
 package io.elastickv.embedded.internal.placement.plan;
 
-/** Figures in reasons. */
-final class Words {
+import io.elastickv.api.SlotRange;
 
-    private Words() {}
+/** Figures in reasons. */
+public final class Descriptions {
+
+    private Descriptions() {}
 
     /** A share of a mean, with two decimals. */
     static String share(double value) {
@@ -29,5 +31,14 @@ final class Words {
     /** A number, rounded. */
     static String count(double value) {
         return Long.toString(Math.round(value));
+    }
+
+    /** Such as "slot 7" or "slots 7-9". */
+    public static String slots(SlotRange range) {
+        return (range.size() == 1 ? "slot " : "slots ") + range(range);
+    }
+
+    static String range(SlotRange range) {
+        return range.first() + (range.size() == 1 ? "" : "-" + range.last());
     }
 }
