@@ -57,7 +57,7 @@ final class ArchitectureTest {
             "common");
 
     private static final Set<String> MAY_USE_API =
-            Set.of("node", "backup", "placement", "placement.plan", "routing", "shard");
+            Set.of("common", "node", "backup", "placement", "placement.plan", "routing", "shard");
     private static final String TRANSPORT = "transport";
 
     private static JavaClasses classes;

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.node.AdminProtocol.Answer;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.AdminProtocol.Kind;
 import io.elastickv.embedded.internal.node.AdminProtocol.Request;
 import io.elastickv.embedded.internal.placement.Catalog;
@@ -66,7 +66,7 @@ final class AdminClient {
                         throw new InvalidRequestException(
                                 InvalidRequestException.Reason.INVALID_ARGUMENT, answer.text());
                     case LATER -> problem = answer.text();
-                    case NOT_DRIVER -> problem = "the node that led the catalog does not any more";
+                    case NO_LEADER -> problem = "the node that led the catalog does not any more";
                 }
             }
             if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
@@ -101,7 +101,7 @@ final class AdminClient {
             @Override
             public void success(ByteBuffer bytes) {
                 try {
-                    future.complete(Answer.decode(bytes));
+                    future.complete(AdminProtocol.answer(bytes));
                 } catch (IllegalArgumentException e) {
                     future.completeExceptionally(e);
                 }

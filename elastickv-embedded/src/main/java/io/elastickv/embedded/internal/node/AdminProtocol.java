@@ -1,7 +1,10 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -20,6 +23,10 @@ final class AdminProtocol {
     static final int METHOD_ADMIN = 26;
 
     private static final int VERSION = 1;
+    private static final int MAX_TEXT = 8_000;
+
+    /** The states of an answer, by their codes. */
+    private static final List<State> STATES = List.of(State.DONE, State.REFUSED, State.LATER, State.NO_LEADER);
 
     /** What is asked for. */
     enum Kind {
@@ -62,33 +69,6 @@ final class AdminProtocol {
         }
     }
 
-    /** How it ended. */
-    enum State {
-        /** It is so, or has begun. */
-        DONE(0),
-        /** It cannot be; the text says why. */
-        REFUSED(1),
-        /** It cannot be now; the text says why. */
-        LATER(2),
-        /** The node does not lead the catalog, or does not any more. */
-        NOT_DRIVER(3);
-
-        private final int code;
-
-        State(int code) {
-            this.code = code;
-        }
-
-        static State ofCode(int code) {
-            for (State state : values()) {
-                if (state.code == code) {
-                    return state;
-                }
-            }
-            throw new IllegalArgumentException("an answer of state " + code);
-        }
-    }
-
     /** A request. */
     record Request(Kind kind, List<String> arguments) {
 
@@ -115,29 +95,17 @@ final class AdminProtocol {
         }
     }
 
-    /** The answer; the bytes of the body are nobody's any more. */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Answer(State state, String text, byte[] body) {
+    private AdminProtocol() {}
 
-        private static final byte[] NOTHING = {};
-
-        Answer(State state, String text) {
-            this(state, text, NOTHING);
-        }
-
-        byte[] encode() {
-            return ByteWriter.encode(out -> {
-                out.putByte(state.code);
-                out.putText(text.length() > 8000 ? text.substring(0, 8000) : text);
-                out.putRaw(body);
-            });
-        }
-
-        static Answer decode(ByteBuffer buffer) {
-            return ByteReader.decodeNext(
-                    "an answer", buffer, in -> new Answer(State.ofCode(in.getByte()), in.getText(), in.getRest()));
-        }
+    static byte[] encode(Answer answer) {
+        String text = answer.text().substring(0, Math.min(answer.text().length(), MAX_TEXT));
+        byte[] body = answer.body().toByteArray();
+        return ByteWriter.encode(
+                out -> out.putByte(STATES.indexOf(answer.state())).putText(text).putRaw(body));
     }
 
-    private AdminProtocol() {}
+    static Answer answer(ByteBuffer bytes) {
+        return ByteReader.decode(
+                "an answer", bytes, in -> new Answer(in.getOneOf(STATES), in.getText(), Bytes.copyOf(in.getRest())));
+    }
 }

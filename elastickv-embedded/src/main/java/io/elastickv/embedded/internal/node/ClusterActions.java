@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.Actions;
-import io.elastickv.embedded.internal.placement.Answer;
 import io.elastickv.embedded.internal.placement.Ownership;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.storage.GivenSlots;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterActions implements Actions {
 
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
-    private static final Answer NO_LEADER = Answer.none("no leader is known");
+    private static final Answer NO_LEADER = Answer.noLeader("no leader is known");
 
     /** A node that leads a group answers that at once. */
     private static final long LOOK_NANOS = 200_000_000L;
@@ -77,16 +77,13 @@ final class ClusterActions implements Actions {
         return leader == null ? NO_LEADER : answer(leader, control.change(leader, change, deadline()));
     }
 
-    private static Answer answer(String leader, ReplicaProtocol.@Nullable Changed changed) {
+    private static Answer answer(String leader, @Nullable Answer changed) {
         if (changed == null) {
-            return Answer.none("node " + leader + " does not answer");
+            return Answer.noLeader("node " + leader + " does not answer");
         }
-        return switch (changed.state()) {
-            case DONE -> new Answer(Answer.Result.DONE, changed.text());
-            case UNDER_WAY -> Answer.underWay(changed.text());
-            case IMPOSSIBLE -> Answer.impossible(changed.text());
-            case NOT_LEADER -> Answer.none("node " + leader + " does not lead it any more");
-        };
+        return changed.state() == Answer.State.NO_LEADER
+                ? Answer.noLeader("node " + leader + " does not lead it any more")
+                : changed;
     }
 
     @Override
@@ -99,11 +96,11 @@ final class ClusterActions implements Actions {
             // What is known here may be of long ago: who leads can confirm it, with a majority.
             return control.ownership(leader, shard, deadline()) != null
                     ? Answer.DONE
-                    : Answer.none("node " + node + " does not answer as its leader");
+                    : Answer.noLeader("node " + node + " does not answer as its leader");
         }
         return control.transfer(leader, shard, node, deadline())
-                ? Answer.underWay("node " + leader + " hands it over")
-                : Answer.none("node " + leader + " does not answer as its leader");
+                ? Answer.later("node " + leader + " hands it over")
+                : Answer.noLeader("node " + leader + " does not answer as its leader");
     }
 
     @Override
@@ -142,10 +139,8 @@ final class ClusterActions implements Actions {
         if (leader == null) {
             return new Measure(NO_LEADER, -1);
         }
-        ReplicaProtocol.Changed measured = control.measure(leader, shard, first, deadline());
-        int last = measured != null && measured.state() == ReplicaProtocol.State.DONE
-                ? Integer.parseInt(measured.text())
-                : -1;
+        Answer measured = control.measure(leader, shard, first, deadline());
+        int last = measured != null && measured.isDone() ? Integer.parseInt(measured.text()) : -1;
         return new Measure(answer(leader, measured), last);
     }
 
@@ -192,7 +187,7 @@ final class ClusterActions implements Actions {
         Answer all = Answer.DONE;
         for (String node : nodes) {
             Answer one = answer(node, control.removeShard(node, shard, deadlineNanos));
-            all = one.result() == Answer.Result.DONE ? all : one;
+            all = one.isDone() ? all : one;
         }
         return all;
     }

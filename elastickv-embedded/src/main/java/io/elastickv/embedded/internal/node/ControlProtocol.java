@@ -6,6 +6,7 @@ import io.elastickv.api.ReplicaInfo;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
@@ -154,9 +155,10 @@ final class ControlProtocol {
     }
 
     /** Asks {@code leader} to bring a change of a shard's replicas forward; null if it does not answer. */
-    ReplicaProtocol.@Nullable Changed change(String leader, ReplicaProtocol.Change change, long deadlineNanos) {
+    @Nullable
+    Answer change(String leader, ReplicaProtocol.Change change, long deadlineNanos) {
         byte[] answer = ask(leader, ReplicaProtocol.METHOD_CHANGE, change.encode(), deadlineNanos);
-        return answer == null ? null : ReplicaProtocol.Changed.decode(ByteBuffer.wrap(answer));
+        return changed(answer);
     }
 
     /**
@@ -167,7 +169,8 @@ final class ControlProtocol {
      * @param epoch of the shard's ownership after
      * @param firstSlot the first slot of the new shard, which gets all from there on
      */
-    ReplicaProtocol.@Nullable Changed split(
+    @Nullable
+    Answer split(
             String leader,
             int shard,
             long expectedEpoch,
@@ -179,7 +182,7 @@ final class ControlProtocol {
         byte[] request =
                 new OwnershipProtocol.Split(shard, expectedEpoch, epoch, firstSlot, child, childEpoch).encode();
         byte[] answer = ask(leader, OwnershipProtocol.METHOD_SPLIT, request, deadlineNanos);
-        return answer == null ? null : ReplicaProtocol.Changed.decode(ByteBuffer.wrap(answer));
+        return changed(answer);
     }
 
     /** Asks {@code leader} what a shard owns, linearizably; null if it does not lead or does not answer. */
@@ -190,13 +193,15 @@ final class ControlProtocol {
     }
 
     /** Asks {@code leader} how far a shard's first slots fit into a piece: the text is the last of them if it is done. */
-    ReplicaProtocol.@Nullable Changed measure(String leader, int shard, int first, long deadlineNanos) {
+    @Nullable
+    Answer measure(String leader, int shard, int first, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putShort(first));
         return changed(ask(leader, OwnershipProtocol.METHOD_MEASURE, request, deadlineNanos));
     }
 
     /** Asks {@code leader} to give slots of its shard away; null if it does not answer. Asking again is harmless. */
-    ReplicaProtocol.@Nullable Changed give(String leader, OwnershipProtocol.Give request, long deadlineNanos) {
+    @Nullable
+    Answer give(String leader, OwnershipProtocol.Give request, long deadlineNanos) {
         return changed(ask(leader, OwnershipProtocol.METHOD_GIVE, request.encode(), deadlineNanos));
     }
 
@@ -204,12 +209,14 @@ final class ControlProtocol {
      * Asks {@code leader}, of the shard that gave slots away, to have them taken in; null if that takes longer. Asking again is
      * harmless.
      */
-    ReplicaProtocol.@Nullable Changed absorb(String leader, OwnershipProtocol.Absorb request, long deadlineNanos) {
+    @Nullable
+    Answer absorb(String leader, OwnershipProtocol.Absorb request, long deadlineNanos) {
         return changed(ask(leader, OwnershipProtocol.METHOD_ABSORB, request.encode(), deadlineNanos));
     }
 
     /** Asks {@code leader} to delete what its shard gave away in {@code epoch}; null if it does not answer. */
-    ReplicaProtocol.@Nullable Changed drop(String leader, int shard, long epoch, long deadlineNanos) {
+    @Nullable
+    Answer drop(String leader, int shard, long epoch, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putLong(epoch));
         return changed(ask(leader, OwnershipProtocol.METHOD_DROP, request, deadlineNanos));
     }
@@ -220,25 +227,26 @@ final class ControlProtocol {
      *
      * @param epoch of the shard's ownership afterwards, unless it has changed already
      */
-    ReplicaProtocol.@Nullable Changed fence(
-            String leader, int shard, long expectedEpoch, long epoch, long deadlineNanos) {
+    @Nullable
+    Answer fence(String leader, int shard, long expectedEpoch, long epoch, long deadlineNanos) {
         byte[] request = ByteWriter.encode(
                 out -> out.putInt(shard).putLong(expectedEpoch).putLong(epoch));
         return changed(ask(leader, OwnershipProtocol.METHOD_FENCE, request, deadlineNanos));
     }
 
     /** Asks {@code node} to delete its replica of a shard that is gone, for good; null if it does not answer. */
-    ReplicaProtocol.@Nullable Changed removeShard(String node, int shard, long deadlineNanos) {
+    @Nullable
+    Answer removeShard(String node, int shard, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
         return changed(ask(node, OwnershipProtocol.METHOD_REMOVE, request, deadlineNanos));
     }
 
-    private static ReplicaProtocol.@Nullable Changed changed(byte @Nullable [] answer) {
-        return answer == null ? null : ReplicaProtocol.Changed.decode(ByteBuffer.wrap(answer));
+    private static @Nullable Answer changed(byte @Nullable [] answer) {
+        return answer == null ? null : ReplicaProtocol.answer(ByteBuffer.wrap(answer));
     }
 
-    private static Consumer<ReplicaProtocol.Changed> replyTo(Responder responder) {
-        return answer -> responder.reply(answer.encode());
+    private static Consumer<Answer> replyTo(Responder responder) {
+        return answer -> responder.reply(ReplicaProtocol.encode(answer));
     }
 
     /** Null if the node does not answer within a second. */
@@ -325,11 +333,11 @@ final class ControlProtocol {
     }
 
     private void onChange(String from, ByteBuffer payload, Responder responder) {
-        changes.ask(ReplicaProtocol.Change.decode(payload), answer -> responder.reply(answer.encode()));
+        changes.ask(ReplicaProtocol.Change.decode(payload), replyTo(responder));
     }
 
     private void onSplit(String from, ByteBuffer payload, Responder responder) {
-        owners.split(OwnershipProtocol.Split.decode(payload), answer -> responder.reply(answer.encode()));
+        owners.split(OwnershipProtocol.Split.decode(payload), replyTo(responder));
     }
 
     private void onOwnership(String from, ByteBuffer payload, Responder responder) {

@@ -1,9 +1,11 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.PlanInfo;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ClusterVersion;
-import io.elastickv.embedded.internal.node.AdminProtocol.State;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.placement.Catalog;
 import io.elastickv.embedded.internal.placement.CatalogException;
 import io.elastickv.embedded.internal.placement.CatalogState;
@@ -90,7 +92,7 @@ final class DriverHost implements AutoCloseable {
         this.tellOthers = tellOthers;
         rpc.register(AdminProtocol.METHOD_ADMIN, (from, payload, responder) -> {
             CompletableFuture<Void> unused = answer(AdminProtocol.Request.decode(payload))
-                    .thenAccept(answer -> responder.reply(answer.encode()));
+                    .thenAccept(answer -> responder.reply(AdminProtocol.encode(answer)));
         });
     }
 
@@ -163,48 +165,47 @@ final class DriverHost implements AutoCloseable {
     }
 
     /** Answers a request; the answer comes later. */
-    CompletableFuture<AdminProtocol.Answer> answer(AdminProtocol.Request request) {
-        CompletableFuture<AdminProtocol.Answer> future = new CompletableFuture<>();
+    CompletableFuture<Answer> answer(AdminProtocol.Request request) {
+        CompletableFuture<Answer> future = new CompletableFuture<>();
         long lateNanos = System.nanoTime() + LATE_NANOS;
         try {
             thread.execute(() -> {
                 if (System.nanoTime() - lateNanos > 0) {
-                    future.complete(new AdminProtocol.Answer(State.LATER, "the driver is busy"));
+                    future.complete(Answer.later("the driver is busy"));
                     return;
                 }
                 future.complete(carryOut(request));
             });
         } catch (RejectedExecutionException e) {
-            future.complete(new AdminProtocol.Answer(State.NOT_DRIVER, "the node is closing"));
+            future.complete(Answer.noLeader("the node is closing"));
         }
         return future;
     }
 
-    private AdminProtocol.Answer carryOut(AdminProtocol.Request request) {
+    private Answer carryOut(AdminProtocol.Request request) {
         try {
             if (!leads()) {
-                return new AdminProtocol.Answer(State.NOT_DRIVER, "");
+                return Answer.noLeader("");
             }
             return switch (request.kind()) {
-                case LOADS -> new AdminProtocol.Answer(State.DONE, "", reports.encode());
-                case PLAN -> new AdminProtocol.Answer(State.DONE, "", PlanMessages.encode(plan()));
+                case LOADS -> new Answer(State.DONE, "", Bytes.copyOf(reports.encode()));
+                case PLAN -> new Answer(State.DONE, "", Bytes.copyOf(PlanMessages.encode(plan())));
                 default -> decide(request);
             };
         } catch (RefusedException e) {
-            return new AdminProtocol.Answer(
-                    e.isPassing() ? State.LATER : State.REFUSED, String.valueOf(e.getMessage()));
+            return new Answer(e.isPassing() ? State.LATER : State.REFUSED, String.valueOf(e.getMessage()));
         } catch (IllegalArgumentException e) {
-            return new AdminProtocol.Answer(State.REFUSED, String.valueOf(e.getMessage()));
+            return Answer.refused(String.valueOf(e.getMessage()));
         } catch (CatalogException e) {
-            return new AdminProtocol.Answer(State.LATER, String.valueOf(e.getMessage()));
+            return Answer.later(String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
             LOG.error("node {}: {} failed", self, request, e);
             driver.forget();
-            return new AdminProtocol.Answer(State.LATER, String.valueOf(e));
+            return Answer.later(String.valueOf(e));
         }
     }
 
-    private AdminProtocol.Answer decide(AdminProtocol.Request request) throws RefusedException, CatalogException {
+    private Answer decide(AdminProtocol.Request request) throws RefusedException, CatalogException {
         long operation = driver.request(decode(request), clock.getAsLong());
         publish();
         byte[] body = switch (request.kind()) {
@@ -212,7 +213,7 @@ final class DriverHost implements AutoCloseable {
             case DRAIN -> ByteWriter.encode(out -> out.putLong(driver.state().revision()));
             default -> new byte[0];
         };
-        return new AdminProtocol.Answer(State.DONE, Long.toString(operation), body);
+        return new Answer(State.DONE, Long.toString(operation), Bytes.copyOf(body));
     }
 
     private static Request decode(AdminProtocol.Request request) {

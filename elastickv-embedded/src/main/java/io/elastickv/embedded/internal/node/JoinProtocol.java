@@ -5,8 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * The bytes with which a node asks any member to be let into its cluster (texts: u16 length, modified UTF-8).
@@ -22,6 +25,9 @@ final class JoinProtocol {
     static final int METHOD_JOIN = 24;
 
     private static final int VERSION = 1;
+
+    /** The states of an answer, by their codes. */
+    private static final List<State> STATES = List.of(State.DONE, State.REFUSED, State.LATER);
 
     /** A request to be let in. */
     record Join(String name, String nodeId, PeerAddress address, String zone, int version) {
@@ -60,46 +66,15 @@ final class JoinProtocol {
         }
     }
 
-    /** How a request to be let in ended. */
-    enum State {
-        /** It is a member; the text is the layout. */
-        MEMBER(0),
-        /** It cannot become one; the text says why. */
-        REFUSED(1),
-        /** Not now; the text says why, asking again may help. */
-        LATER(2);
-
-        private final int code;
-
-        State(int code) {
-            this.code = code;
-        }
-
-        static State ofCode(int code) {
-            for (State state : values()) {
-                if (state.code == code) {
-                    return state;
-                }
-            }
-            throw new IllegalArgumentException("an answer of kind " + code + " to a join");
-        }
-    }
-
-    /** The answer. */
-    record Joined(State state, String text) {
-
-        byte[] encode() {
-            byte[] utf8 = text.getBytes(UTF_8);
-            return ByteWriter.encode(out -> out.putByte(state.code).putRaw(utf8));
-        }
-
-        static Joined decode(ByteBuffer buffer) {
-            State state = State.ofCode(buffer.hasRemaining() ? buffer.get() : -1);
-            byte[] utf8 = new byte[buffer.remaining()];
-            buffer.get(utf8);
-            return new Joined(state, new String(utf8, UTF_8));
-        }
-    }
-
     private JoinProtocol() {}
+
+    static byte[] encode(Answer answer) {
+        return ByteWriter.encode(out ->
+                out.putByte(STATES.indexOf(answer.state())).putRaw(answer.text().getBytes(UTF_8)));
+    }
+
+    static Answer answer(ByteBuffer bytes) {
+        return ByteReader.decode(
+                "an answer to a join", bytes, in -> new Answer(in.getOneOf(STATES), new String(in.getRest(), UTF_8)));
+    }
 }

@@ -1,11 +1,9 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.node.AdminProtocol.Answer;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.AdminProtocol.Kind;
 import io.elastickv.embedded.internal.node.AdminProtocol.Request;
 import io.elastickv.embedded.internal.node.JoinProtocol.Join;
-import io.elastickv.embedded.internal.node.JoinProtocol.Joined;
-import io.elastickv.embedded.internal.node.JoinProtocol.State;
 import io.elastickv.embedded.internal.placement.CatalogDelta;
 import io.elastickv.embedded.internal.placement.CatalogNode;
 import io.elastickv.embedded.internal.placement.CatalogState;
@@ -36,37 +34,33 @@ final class JoinServer {
     }
 
     /** Answers a node that wants to be let in; at once, the answer comes later. */
-    void answer(Join join, Consumer<Joined> answer) {
+    void answer(Join join, Consumer<Answer> answer) {
         // A member that lost its directory is taken for itself, as when it comes back with the seeds.
         Hello asMember = new Hello(join.name(), join.nodeId(), false, join.address(), 1, 1, List.of(), null);
         membership.greet(asMember, () -> blocking.execute(() -> answer.accept(answer(join))));
     }
 
-    private Joined answer(Join join) {
+    private Answer answer(Join join) {
         ClusterLayout known = membership.layout();
         if (known == null) {
-            return new Joined(State.LATER, "the cluster has not formed yet");
+            return Answer.later("the cluster has not formed yet");
         }
         if (known.member(join.name()).isPresent()
                 && known.knows(join.name(), join.nodeId())
                 && !join.nodeId().equals(known.nodeIdOf(join.name()))) {
-            return new Joined(State.REFUSED, Identities.replaced(known, join.name(), join.nodeId()));
+            return Answer.refused(Identities.replaced(known, join.name(), join.nodeId()));
         }
         if (join.nodeId().equals(known.nodeIdOf(join.name()))) {
-            return new Joined(State.MEMBER, known.toText());
+            return Answer.done(known.toText());
         }
         Member member = known.member(join.name()).orElse(null);
         if (member != null && !Admission.isAt(member, join.address())) {
-            return new Joined(
-                    State.REFUSED,
-                    "there is a member named " + join.name() + " at " + member.address()
-                            + ": give this node another name, or drain that one first");
+            return Answer.refused("there is a member named " + join.name() + " at " + member.address()
+                    + ": give this node another name, or drain that one first");
         }
         if (member != null) {
-            return new Joined(
-                    State.LATER,
-                    "the cluster knows node " + join.name()
-                            + " with another data directory, and has not noticed yet that" + " it is gone");
+            return Answer.later("the cluster knows node " + join.name()
+                    + " with another data directory, and has not noticed yet that" + " it is gone");
         }
         Request request = new Request(
                 Kind.JOIN,
@@ -78,21 +72,22 @@ final class JoinServer {
                         Integer.toString(join.version())));
         Answer answer = admin.attempt(request, System.nanoTime() + TIMEOUT_NANOS);
         if (answer == null) {
-            return new Joined(State.LATER, "the catalog has no leader that answers");
+            return Answer.later("the catalog has no leader that answers");
         }
         return switch (answer.state()) {
             case DONE -> joined(known, answer);
-            case REFUSED -> new Joined(State.REFUSED, answer.text());
-            case LATER, NOT_DRIVER -> new Joined(State.LATER, answer.text());
+            case REFUSED -> Answer.refused(answer.text());
+            case LATER, NO_LEADER -> Answer.later(answer.text());
         };
     }
 
-    private Joined joined(ClusterLayout known, Answer answer) {
-        CatalogState state = CatalogState.EMPTY.apply(CatalogDelta.decode(answer.body()));
+    private Answer joined(ClusterLayout known, Answer answer) {
+        CatalogState state =
+                CatalogState.EMPTY.apply(CatalogDelta.decode(answer.body().toByteArray()));
         catalog.adopt(state);
         ClusterLayout.Roster roster = new ClusterLayout.Roster(
                 state.revision(),
                 state.nodes().values().stream().map(CatalogNode::toMember).toList());
-        return new Joined(State.MEMBER, known.with(roster).toText());
+        return Answer.done(known.with(roster).toText());
     }
 }

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.JoinProtocol.Join;
-import io.elastickv.embedded.internal.node.JoinProtocol.Joined;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
@@ -77,7 +77,7 @@ final class Joining {
             @Override
             public void success(ByteBuffer answer) {
                 try {
-                    answered(address, Joined.decode(answer));
+                    answered(address, JoinProtocol.answer(answer));
                 } catch (IllegalArgumentException e) {
                     again("the answer of " + address + " cannot be read: " + e.getMessage());
                 }
@@ -91,9 +91,9 @@ final class Joining {
         return true;
     }
 
-    private void answered(PeerAddress address, Joined answer) {
+    private void answered(PeerAddress address, Answer answer) {
         switch (answer.state()) {
-            case MEMBER -> {
+            case DONE -> {
                 ClusterLayout layout = ClusterLayout.ofText(answer.text());
                 if (finish()) {
                     joined.accept(layout);
@@ -104,7 +104,7 @@ final class Joining {
                     refused.accept(answer.text());
                 }
             }
-            case LATER -> again(address + " says: " + answer.text());
+            case LATER, NO_LEADER -> again(address + " says: " + answer.text());
         }
     }
 

@@ -14,6 +14,7 @@ import io.elastickv.api.Readiness;
 import io.elastickv.api.ReplicaInfo;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
@@ -247,7 +248,7 @@ final class LocalClusterView implements ClusterView {
         while (System.nanoTime() - deadlineNanos < 0) {
             String leader = route.leader();
             if (leader != null) {
-                ReplicaProtocol.Changed answer = control.change(leader, change, deadlineNanos);
+                Answer answer = control.change(leader, change, deadlineNanos);
                 if (answer == null) {
                     if (!begun || System.nanoTime() - deadlineNanos < 0) { // what it said before tells more
                         problem = "node " + leader + " did not answer as its leader";
@@ -261,12 +262,12 @@ final class LocalClusterView implements ClusterView {
                             }
                             throw invalid("shard " + shardId + ": " + answer.text() + (add ? " already" : ""));
                         }
-                        case IMPOSSIBLE -> throw invalid("shard " + shardId + ": " + answer.text());
-                        case UNDER_WAY -> {
+                        case REFUSED -> throw invalid("shard " + shardId + ": " + answer.text());
+                        case LATER -> {
                             begun = true;
                             problem = answer.text();
                         }
-                        case NOT_LEADER -> problem = "node " + leader + " does not lead it any more";
+                        case NO_LEADER -> problem = "node " + leader + " does not lead it any more";
                     }
                 }
             }

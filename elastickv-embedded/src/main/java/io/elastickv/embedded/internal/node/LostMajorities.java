@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.node;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.LostMajority;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.GroupName;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
 import io.elastickv.embedded.internal.node.Survivors.GoOn;
 import io.elastickv.embedded.internal.node.Survivors.Replica;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
@@ -129,12 +129,12 @@ final class LostMajorities {
 
     private String goOn(String survivor, Group group, long deadlineNanos) {
         GoOn request = new GoOn(group.id, group.members.version());
-        Changed answer;
+        Answer answer;
         if (survivor.equals(self)) {
             answer = membership.survivors().goOn(request);
         } else {
             byte[] bytes = control.ask(survivor, Survivors.METHOD_GO_ON, request.encode(), deadlineNanos);
-            answer = bytes == null ? null : Changed.decode(ByteBuffer.wrap(bytes));
+            answer = bytes == null ? null : ReplicaProtocol.answer(ByteBuffer.wrap(bytes));
         }
         return answer == null ? "node " + survivor + " does not answer" : answer.text();
     }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.ShardInfo;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Made;
 import io.elastickv.embedded.internal.placement.CatalogState;
@@ -100,11 +101,11 @@ final class Membership implements Gossip.News, Greeting.Members {
                         threads.control(() -> responder.reply(Survivors.encode(survivors.left()))));
         rpc.register(Survivors.METHOD_GO_ON, (from, payload, responder) -> {
             Survivors.GoOn request = Survivors.GoOn.decode(payload);
-            threads.control(() -> responder.reply(survivors.goOn(request).encode()));
+            threads.control(() -> responder.reply(ReplicaProtocol.encode(survivors.goOn(request))));
         });
         rpc.register(OwnershipProtocol.METHOD_REMOVE, (from, payload, responder) -> {
             int shard = payload.getInt();
-            threads.control(() -> responder.reply(removeShard(shard).encode()));
+            threads.control(() -> responder.reply(ReplicaProtocol.encode(removeShard(shard))));
         });
         rpc.register(ReplicaProtocol.METHOD_MAKE, (from, payload, responder) -> {
             ReplicaProtocol.Make request = ReplicaProtocol.Make.decode(payload);
@@ -210,16 +211,12 @@ final class Membership implements Gossip.News, Greeting.Members {
         membersChanged(shard);
     }
 
-    private ReplicaProtocol.Changed removeShard(int shard) {
+    private Answer removeShard(int shard) {
         if (replicas == null || !open.getAsBoolean()) {
-            return replicas == null
-                    ? new ReplicaProtocol.Changed(ReplicaProtocol.State.DONE, "it keeps no data")
-                    : new ReplicaProtocol.Changed(ReplicaProtocol.State.UNDER_WAY, "it is not open");
+            return replicas == null ? Answer.done("it keeps no data") : Answer.later("it is not open");
         }
         String hindrance = replicas.removeShard(shard);
-        return hindrance == null
-                ? new ReplicaProtocol.Changed(ReplicaProtocol.State.DONE, "it has no replica of shard " + shard)
-                : new ReplicaProtocol.Changed(ReplicaProtocol.State.UNDER_WAY, hindrance);
+        return hindrance == null ? Answer.done("it has no replica of shard " + shard) : Answer.later(hindrance);
     }
 
     private Made make(ReplicaProtocol.Make request) {

@@ -114,7 +114,8 @@ final class NodePlacement implements AutoCloseable {
                 .register(
                         JoinProtocol.METHOD_JOIN,
                         (from, payload, responder) -> joins.answer(
-                                JoinProtocol.Join.decode(payload), answer -> responder.reply(answer.encode())));
+                                JoinProtocol.Join.decode(payload),
+                                answer -> responder.reply(JoinProtocol.encode(answer))));
     }
 
     /** Begins with what is done every now and then, on the node's control thread. */

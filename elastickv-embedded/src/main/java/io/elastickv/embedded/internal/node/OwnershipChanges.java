@@ -4,9 +4,9 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.node.OwnershipProtocol.Owned;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.State;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ReadCallback;
 import io.elastickv.embedded.internal.raft.core.Configuration;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class OwnershipChanges {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnershipChanges.class);
-    private static final Changed NOT_LEADER = new Changed(State.NOT_LEADER, "");
+    private static final Answer NOT_LEADER = Answer.noLeader("");
 
     private final String self;
     private final Map<Integer, ShardHost> shards;
@@ -54,13 +54,13 @@ final class OwnershipChanges {
     }
 
     /** Lets no change happen any more that expects an epoch, also none that is in the log already or is still on its way. */
-    void fence(int shard, long expectedEpoch, long epoch, Consumer<Changed> answer) {
+    void fence(int shard, long expectedEpoch, long epoch, Consumer<Answer> answer) {
         onLeader(
                 shard,
                 host -> {
                     long now = host.stateMachine().ownership().epoch();
                     if (now != expectedEpoch) {
-                        answer.accept(new Changed(State.DONE, "its epoch is " + now));
+                        answer.accept(Answer.done("its epoch is " + now));
                     } else {
                         Command.RaiseEpoch command = new Command.RaiseEpoch(expectedEpoch, epoch);
                         propose(host, CommandCodec.encode(Envelope.of(command)), answer, "its epoch is " + epoch);
@@ -70,11 +70,11 @@ final class OwnershipChanges {
     }
 
     /** Splits a shard, once. */
-    void split(OwnershipProtocol.Split request, Consumer<Changed> answer) {
+    void split(OwnershipProtocol.Split request, Consumer<Answer> answer) {
         onLeader(request.shard(), host -> split(host, request, answer), () -> answer.accept(NOT_LEADER));
     }
 
-    private void split(ShardHost host, OwnershipProtocol.Split request, Consumer<Changed> answer) {
+    private void split(ShardHost host, OwnershipProtocol.Split request, Consumer<Answer> answer) {
         Configuration inEffect = host.group().configuration();
         Configuration committed = host.group().status().committedConfiguration();
         Ownership now = host.stateMachine().ownership();
@@ -83,20 +83,18 @@ final class OwnershipChanges {
             return;
         }
         if (now.given() != null) {
-            answer.accept(new Changed(State.UNDER_WAY, "it has not deleted yet what it gave away"));
+            answer.accept(Answer.later("it has not deleted yet what it gave away"));
             return;
         }
         if (now.slots().isEmpty()
                 || request.firstSlot() <= now.slots().first()
                 || request.firstSlot() > now.slots().last()) {
-            answer.accept(new Changed(
-                    State.IMPOSSIBLE,
+            answer.accept(Answer.refused(
                     "slot " + request.firstSlot() + " is not within " + now.slots() + ", or is the first of them"));
             return;
         }
         if (inEffect.version() != committed.version() || !committed.learners().isEmpty()) {
-            answer.accept(new Changed(
-                    State.UNDER_WAY, "its members are being changed, learners are " + committed.learners()));
+            answer.accept(Answer.later("its members are being changed, learners are " + committed.learners()));
             return;
         }
         Command.SplitShard command = new Command.SplitShard(
@@ -110,16 +108,14 @@ final class OwnershipChanges {
     }
 
     /** An epoch is past: perhaps because the split was done already. */
-    private static Changed otherEpoch(OwnershipProtocol.Split request, Ownership now) {
+    private static Answer otherEpoch(OwnershipProtocol.Split request, Ownership now) {
         boolean done = now.epoch() >= request.epoch()
                 && !now.slots().isEmpty()
                 && now.slots().last() < request.firstSlot();
         return done
-                ? new Changed(State.DONE, "it is split")
-                : new Changed(
-                        State.IMPOSSIBLE,
-                        "its epoch is " + now.epoch() + ", expected " + request.expectedEpoch() + "; it has "
-                                + now.slots());
+                ? Answer.done("it is split")
+                : Answer.refused("its epoch is " + now.epoch() + ", expected " + request.expectedEpoch() + "; it has "
+                        + now.slots());
     }
 
     /** The voters, and whoever leads them first: that node should lead the new group too. */
@@ -131,33 +127,33 @@ final class OwnershipChanges {
         return new Configuration(present.version(), voters, List.of());
     }
 
-    private void propose(ShardHost host, Command command, Consumer<Changed> answer, String done) {
+    private void propose(ShardHost host, Command command, Consumer<Answer> answer, String done) {
         propose(host, CommandCodec.encode(Envelope.of(command)), answer, done);
     }
 
     /** Proposes what {@link #onLeader} has looked at; the bytes pass to the log. */
-    void propose(ShardHost host, byte[] envelope, Consumer<Changed> answer, String done) {
+    void propose(ShardHost host, byte[] envelope, Consumer<Answer> answer, String done) {
         host.endpoint().write(envelope, new ProposalCallback() {
             @Override
             public void applied(Object result) {
                 if (result instanceof CommandResult.WrongShard wrong) {
                     // Nothing was changed. If this very step was taken before, asking again tells so.
-                    answer.accept(new Changed(State.UNDER_WAY, "its epoch is " + wrong.epoch() + " meanwhile"));
+                    answer.accept(Answer.later("its epoch is " + wrong.epoch() + " meanwhile"));
                 } else {
                     LOG.info("node {}: shard {}: {}", self, host.group().groupId(), done);
-                    answer.accept(new Changed(State.DONE, done));
+                    answer.accept(Answer.done(done));
                 }
             }
 
             @Override
             public void notProposed(Refusal reason, @Nullable String leaderHint) {
-                answer.accept(new Changed(
-                        reason == Refusal.NOT_LEADER ? State.NOT_LEADER : State.UNDER_WAY, "not now: " + reason));
+                answer.accept(
+                        new Answer(reason == Refusal.NOT_LEADER ? State.NO_LEADER : State.LATER, "not now: " + reason));
             }
 
             @Override
             public void unknown() {
-                answer.accept(new Changed(State.UNDER_WAY, "the leadership was lost meanwhile"));
+                answer.accept(Answer.later("the leadership was lost meanwhile"));
             }
         });
     }

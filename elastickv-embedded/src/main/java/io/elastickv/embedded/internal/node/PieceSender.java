@@ -5,8 +5,7 @@ import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.PieceParts;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.State;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -26,7 +25,7 @@ final class PieceSender {
 
     /** Runs what takes milliseconds; if that fails it tells who waits. */
     interface Later {
-        void run(Consumer<Changed> answer, Runnable task);
+        void run(Consumer<Answer> answer, Runnable task);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(PieceSender.class);
@@ -70,10 +69,10 @@ final class PieceSender {
             ShardHost host,
             long term,
             List<Piece.Session> sessions,
-            Consumer<Changed> ended) {
+            Consumer<Answer> ended) {
         Piece piece = host.stateMachine().readGiven(request.epoch(), sessions);
         if (piece == null) {
-            ended.accept(new Changed(State.UNDER_WAY, "the slots are deleted"));
+            ended.accept(Answer.later("the slots are deleted"));
             return;
         }
         Command whole = absorbing(request, piece);
@@ -92,8 +91,7 @@ final class PieceSender {
             List<Command> parts = parts(request, PieceParts.of(piece, sizes.partBytes()), attempt);
             sendPart(request, host.loop(), parts, 0, 0, ended);
         } else {
-            ended.accept(new Changed(
-                    State.UNDER_WAY,
+            ended.accept(Answer.later(
                     "the slots need " + bytes + " bytes, which is too much until all nodes run the present version"));
         }
     }
@@ -121,11 +119,11 @@ final class PieceSender {
             List<Command> parts,
             int number,
             int refused,
-            Consumer<Changed> ended) {
-        Consumer<Changed> answered = taken -> {
-            if (taken.state() == State.DONE && number < parts.size() - 1) {
+            Consumer<Answer> ended) {
+        Consumer<Answer> answered = taken -> {
+            if (taken.isDone() && number < parts.size() - 1) {
                 later.run(ended, () -> sendPart(request, loop, parts, number + 1, 0, ended));
-            } else if (taken.state() == State.DONE || refused == MOST_REFUSALS) {
+            } else if (taken.isDone() || refused == MOST_REFUSALS) {
                 ended.accept(taken);
             } else {
                 Runnable again = () -> sendPart(request, loop, parts, number, refused + 1, ended);
@@ -138,27 +136,23 @@ final class PieceSender {
 
     /** Sends what is to be taken in; {@code unanswered} is told if there is no answer. */
     private void send(
-            OwnershipProtocol.Absorb request,
-            byte[] command,
-            Consumer<Changed> answered,
-            Consumer<Changed> unanswered) {
+            OwnershipProtocol.Absorb request, byte[] command, Consumer<Answer> answered, Consumer<Answer> unanswered) {
         byte[] message = ByteWriter.encode(out -> out.putInt(request.to()).putRaw(command));
         calls.call(request.leader(), OwnershipProtocol.METHOD_TAKE_IN, message, TAKE_IN_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer bytes) {
-                Changed taken;
+                Answer taken;
                 try {
-                    taken = Changed.decode(bytes);
+                    taken = ReplicaProtocol.answer(bytes);
                 } catch (IllegalArgumentException e) {
-                    taken = new Changed(State.UNDER_WAY, "an answer cannot be read: " + e.getMessage());
+                    taken = Answer.later("an answer cannot be read: " + e.getMessage());
                 }
                 answered.accept(taken);
             }
 
             @Override
             public void failure(RpcFailure failure) {
-                unanswered.accept(
-                        new Changed(State.UNDER_WAY, "node " + request.leader() + " does not answer: " + failure));
+                unanswered.accept(Answer.later("node " + request.leader() + " does not answer: " + failure));
             }
         });
     }

@@ -8,6 +8,7 @@ import io.elastickv.api.NodeInfo;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.PlanInfo;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.AdminProtocol.Kind;
 import io.elastickv.embedded.internal.placement.CatalogNode;
 import io.elastickv.embedded.internal.placement.CatalogOperation;
@@ -57,7 +58,7 @@ final class PlacementView {
         return System.nanoTime() + Timeouts.nanos(timeout);
     }
 
-    private AdminProtocol.Answer ask(Kind kind, long deadlineNanos, Object... arguments) {
+    private Answer ask(Kind kind, long deadlineNanos, Object... arguments) {
         return admin.ask(kind, List.of(arguments).stream().map(String::valueOf).toList(), deadlineNanos);
     }
 
@@ -98,12 +99,12 @@ final class PlacementView {
         }
     }
 
-    private static long number(AdminProtocol.Answer answer) {
+    private static long number(Answer answer) {
         return Long.parseLong(answer.text());
     }
 
     private LoadBook book(Duration timeout) {
-        return LoadBook.decode(ask(Kind.LOADS, deadline(timeout)).body(), wallMillis.getAsLong());
+        return LoadBook.decode(ask(Kind.LOADS, deadline(timeout)).body().toByteArray(), wallMillis.getAsLong());
     }
 
     ClusterLoads loads(Duration timeout) {
@@ -146,7 +147,7 @@ final class PlacementView {
     }
 
     PlanInfo plan(Duration timeout) {
-        return PlanMessages.decode(ask(Kind.PLAN, deadline(timeout)).body());
+        return PlanMessages.decode(ask(Kind.PLAN, deadline(timeout)).body().toByteArray());
     }
 
     Automation automation() {
@@ -181,8 +182,9 @@ final class PlacementView {
     void drain(String node, Duration timeout) {
         long deadlineNanos = deadline(timeout);
         // What is known here may be older than the node.
-        long revision =
-                ByteBuffer.wrap(ask(Kind.DRAIN, deadlineNanos, node).body()).getLong();
+        long revision = ByteBuffer.wrap(
+                        ask(Kind.DRAIN, deadlineNanos, node).body().toByteArray())
+                .getLong();
         await(
                 deadlineNanos,
                 state -> (state.revision() >= revision && !state.nodes().containsKey(node)) ? true : null,

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.common.GroupName;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Made;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.State;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.placement.Member;
 import io.elastickv.embedded.internal.placement.ReplicaKey;
@@ -118,15 +118,15 @@ final class ReplicaChanges {
     }
 
     /** Takes the next step of a change that somebody asks for, and tells how far it is. */
-    void ask(ReplicaProtocol.Change request, Consumer<Changed> answer) {
+    void ask(ReplicaProtocol.Change request, Consumer<Answer> answer) {
         ShardHost host = shards.get(request.shard());
         if (host == null) {
-            answer.accept(new Changed(State.NOT_LEADER, ""));
+            answer.accept(Answer.noLeader(""));
             return;
         }
         boolean taken = onLoop(host, () -> {
             if (!leads(host)) {
-                answer.accept(new Changed(State.NOT_LEADER, ""));
+                answer.accept(Answer.noLeader(""));
                 return;
             }
             ChangePlanner.Sight sight = sight(host);
@@ -134,17 +134,17 @@ final class ReplicaChanges {
                     ? ChangePlanner.add(sight, request.node())
                     : ChangePlanner.remove(sight, request.node());
             if (step instanceof ChangePlanner.Answer known) {
-                State state = known.done() ? State.DONE : known.impossible() ? State.IMPOSSIBLE : State.UNDER_WAY;
+                State state = known.done() ? State.DONE : known.impossible() ? State.REFUSED : State.LATER;
                 String progress = request.add() && !known.done() ? progressOf(host, request.node()) : "";
-                answer.accept(new Changed(state, progress.isEmpty() ? known.why() : known.why() + "; " + progress));
+                answer.accept(new Answer(state, progress.isEmpty() ? known.why() : known.why() + "; " + progress));
             } else {
                 String hindrance = hindrances.get(request.shard());
                 take(host, step);
-                answer.accept(new Changed(State.UNDER_WAY, hindrance == null ? "it has begun" : hindrance));
+                answer.accept(Answer.later(hindrance == null ? "it has begun" : hindrance));
             }
         });
         if (!taken) {
-            answer.accept(new Changed(State.NOT_LEADER, ""));
+            answer.accept(Answer.noLeader(""));
         }
     }
 

@@ -2,9 +2,12 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.placement.ReplicaKey;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +28,9 @@ final class ReplicaProtocol {
 
     /** RPC method: change a shard's replicas. */
     static final int METHOD_CHANGE = 6;
+
+    /** The states of an answer, by their codes. */
+    private static final List<State> STATES = List.of(State.NO_LEADER, State.DONE, State.LATER, State.REFUSED);
 
     /**
      * A request to make a replica.
@@ -112,48 +118,14 @@ final class ReplicaProtocol {
         }
     }
 
-    /** How far a change is. */
-    enum State {
-        /** The node asked does not lead the shard. */
-        NOT_LEADER(0),
-        /** It is so. */
-        DONE(1),
-        /** Not yet; the text says what is missing. */
-        UNDER_WAY(2),
-        /** It can never be so; the text says why. */
-        IMPOSSIBLE(3);
-
-        private final int code;
-
-        State(int code) {
-            this.code = code;
-        }
-
-        static State ofCode(int code) {
-            for (State state : values()) {
-                if (state.code == code) {
-                    return state;
-                }
-            }
-            throw new IllegalArgumentException("state " + code + " of a change");
-        }
-    }
-
-    /** The answer to it. */
-    record Changed(State state, String text) {
-
-        byte[] encode() {
-            return ByteWriter.encode(out -> {
-                out.putByte(state.code);
-                out.putText(text);
-            });
-        }
-
-        static Changed decode(ByteBuffer buffer) {
-            return ByteReader.decode(
-                    "message about replicas", buffer, in -> new Changed(State.ofCode(in.getByte()), in.getText()));
-        }
-    }
-
     private ReplicaProtocol() {}
+
+    static byte[] encode(Answer answer) {
+        return ByteWriter.encode(
+                out -> out.putByte(STATES.indexOf(answer.state())).putText(answer.text()));
+    }
+
+    static Answer answer(ByteBuffer bytes) {
+        return ByteReader.decode("an answer", bytes, in -> new Answer(in.getOneOf(STATES), in.getText()));
+    }
 }

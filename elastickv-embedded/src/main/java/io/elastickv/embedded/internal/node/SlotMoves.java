@@ -8,8 +8,8 @@ import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.Piece;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.State;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.ShardStateMachine.Ownership;
 import io.elastickv.embedded.internal.storage.GivenSlots;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class SlotMoves {
 
     private static final Logger LOG = LoggerFactory.getLogger(SlotMoves.class);
-    private static final Changed NOT_LEADER = new Changed(State.NOT_LEADER, "");
+    private static final Answer NOT_LEADER = Answer.noLeader("");
 
     /**
      * How much is moved at once.
@@ -86,7 +86,7 @@ final class SlotMoves {
     }
 
     /** Tells how far the slots from {@code first} on, which are the shard's first, fit into a piece. */
-    void measure(int shard, int first, Consumer<Changed> answer) {
+    void measure(int shard, int first, Consumer<Answer> answer) {
         owners.onLeader(
                 shard,
                 host -> {
@@ -95,7 +95,7 @@ final class SlotMoves {
                     if (now.given() != null
                             || now.slots().isEmpty()
                             || now.slots().first() != first) {
-                        answer.accept(new Changed(State.UNDER_WAY, "it has slots " + now.slots() + " meanwhile"));
+                        answer.accept(Answer.later("it has slots " + now.slots() + " meanwhile"));
                         return;
                     }
                     Supplier<List<Piece.Session>> sessions = machine.sessions();
@@ -104,53 +104,48 @@ final class SlotMoves {
                 () -> answer.accept(NOT_LEADER));
     }
 
-    private Changed measured(ShardStateMachine machine, int first, List<Piece.Session> sessions) {
+    private Answer measured(ShardStateMachine machine, int first, List<Piece.Session> sessions) {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
             // It may be too much by the time that it is given: large values may be in the log already.
-            return new Changed(State.UNDER_WAY, "shards are not merged before all nodes run the present version");
+            return Answer.later("shards are not merged before all nodes run the present version");
         }
         long bytes = 0;
         for (Piece.Session session : sessions) {
             bytes += ByteWriter.sizeOf(session);
         }
         if (bytes > sizes.sessionsBytes()) {
-            return new Changed(
-                    State.IMPOSSIBLE, "it remembers " + bytes + " bytes of results for retries, too many to be moved");
+            return Answer.refused("it remembers " + bytes + " bytes of results for retries, too many to be moved");
         }
         int last = machine.measure(KeySlot.COUNT, sizes.pieceBytes(), sizes.mostBytes());
         return last < first
-                ? new Changed(
-                        State.IMPOSSIBLE,
+                ? Answer.refused(
                         "slot " + first + " has more than " + sizes.mostBytes() + " bytes, or too many entries")
-                : new Changed(State.DONE, Integer.toString(last));
+                : Answer.done(Integer.toString(last));
     }
 
     /**
      * Gives slots away, unless they have become too large for a piece, and sends them to who takes them in. That is a step of its
      * own, and asked for again by whoever drives the merge; but nobody serves the slots before it is done.
      */
-    void give(OwnershipProtocol.Give request, Consumer<Changed> answer) {
+    void give(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         int shard = request.shard();
         owners.onLeader(
                 shard,
                 host -> {
                     Ownership now = host.stateMachine().ownership();
                     if (isGiven(now.given(), request.epoch(), request.first(), request.last(), request.to())) {
-                        answer.accept(new Changed(State.DONE, "the slots are given"));
+                        answer.accept(Answer.done("the slots are given"));
                     } else if (now.epoch() != request.expectedEpoch()
                             || now.given() != null
                             || now.slots().isEmpty()
                             || now.slots().first() != request.first()) {
-                        answer.accept(new Changed(
-                                State.IMPOSSIBLE,
-                                "its epoch is " + now.epoch() + ", expected " + request.expectedEpoch() + "; it has "
-                                        + now.slots()));
+                        answer.accept(Answer.refused("its epoch is " + now.epoch() + ", expected "
+                                + request.expectedEpoch() + "; it has " + now.slots()));
                     } else {
                         later(answer, () -> {
                             long most = sizes.mostBytes();
                             if (host.stateMachine().measure(request.last(), most, most) < request.last()) {
-                                answer.accept(new Changed(
-                                        State.IMPOSSIBLE,
+                                answer.accept(Answer.refused(
                                         "the slots have grown to more than " + most + " bytes, or too many entries"));
                                 return;
                             }
@@ -170,7 +165,7 @@ final class SlotMoves {
     }
 
     /** Answers that they are given once they are sent, however that went. */
-    private Consumer<Changed> sending(OwnershipProtocol.Give request, Consumer<Changed> answer) {
+    private Consumer<Answer> sending(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         return given -> {
             if (given.state() != State.DONE || request.leader().isEmpty()) {
                 answer.accept(given);
@@ -200,7 +195,7 @@ final class SlotMoves {
     }
 
     /** Reads what was given and sends it to the leader of the shard that takes it in. */
-    void absorb(OwnershipProtocol.Absorb request, Consumer<Changed> answer) {
+    void absorb(OwnershipProtocol.Absorb request, Consumer<Answer> answer) {
         int shard = request.shard();
         owners.onLeader(
                 shard,
@@ -212,14 +207,14 @@ final class SlotMoves {
                             request.first(),
                             request.last(),
                             request.to())) {
-                        answer.accept(new Changed(State.IMPOSSIBLE, "it has not given these slots"));
+                        answer.accept(Answer.refused("it has not given these slots"));
                         return;
                     }
                     if (!sending.add(shard)) {
-                        answer.accept(new Changed(State.UNDER_WAY, "the slots are being moved"));
+                        answer.accept(Answer.later("the slots are being moved"));
                         return;
                     }
-                    Consumer<Changed> ended = how -> {
+                    Consumer<Answer> ended = how -> {
                         sending.remove(shard);
                         answer.accept(how);
                     };
@@ -235,7 +230,7 @@ final class SlotMoves {
      *
      * @param command as it is proposed; passes to this
      */
-    void takeIn(int shard, byte[] command, Consumer<Changed> answer) {
+    void takeIn(int shard, byte[] command, Consumer<Answer> answer) {
         later(answer, () -> {
             // All of it is looked at here: once in the log it must be good.
             Command decoded = CommandCodec.decode(command).command();
@@ -250,19 +245,18 @@ final class SlotMoves {
                         if (now.epoch() >= absorb.epoch()
                                 && now.slots().contains(absorb.first())
                                 && now.slots().contains(absorb.last())) {
-                            answer.accept(new Changed(State.DONE, "the slots are here"));
+                            answer.accept(Answer.done("the slots are here"));
                         } else if (now.epoch() >= absorb.epoch()
                                 || now.given() != null
                                 || now.slots().isEmpty()
                                 || now.slots().last() + 1 != absorb.first()) {
-                            answer.accept(new Changed(
-                                    State.UNDER_WAY,
+                            answer.accept(Answer.later(
                                     "shard " + shard + " has epoch " + now.epoch() + " and slots " + now.slots()));
                         } else {
                             owners.propose(host, command, answer, done);
                         }
                     },
-                    () -> answer.accept(new Changed(State.UNDER_WAY, "shard " + shard + " is not led there")));
+                    () -> answer.accept(Answer.later("shard " + shard + " is not led there")));
         });
     }
 
@@ -277,16 +271,15 @@ final class SlotMoves {
     }
 
     /** Deletes what was given away, which is taken in. */
-    void drop(int shard, long epoch, Consumer<Changed> answer) {
+    void drop(int shard, long epoch, Consumer<Answer> answer) {
         owners.onLeader(
                 shard,
                 host -> {
                     GivenSlots given = host.stateMachine().ownership().given();
                     if (given == null) {
-                        answer.accept(new Changed(State.DONE, "there is nothing to delete"));
+                        answer.accept(Answer.done("there is nothing to delete"));
                     } else if (given.epoch() != epoch) {
-                        answer.accept(new Changed(
-                                State.IMPOSSIBLE, "it has slots that were given in epoch " + given.epoch()));
+                        answer.accept(Answer.refused("it has slots that were given in epoch " + given.epoch()));
                     } else {
                         owners.propose(host, encoded(new Command.DropSlots(epoch)), answer, "given slots are deleted");
                     }
@@ -294,7 +287,7 @@ final class SlotMoves {
                 () -> answer.accept(NOT_LEADER));
     }
 
-    private void later(Consumer<Changed> answer, Runnable task) {
+    private void later(Consumer<Answer> answer, Runnable task) {
         try {
             readers.execute(() -> {
                 try {
@@ -302,7 +295,7 @@ final class SlotMoves {
                 } catch (RuntimeException
                         | Error e) { // also when there is no memory for them: it must be possible again
                     LOG.warn("slots are not moved", e);
-                    answer.accept(new Changed(State.UNDER_WAY, String.valueOf(e.getMessage())));
+                    answer.accept(Answer.later(String.valueOf(e.getMessage())));
                 }
             });
         } catch (RejectedExecutionException e) {

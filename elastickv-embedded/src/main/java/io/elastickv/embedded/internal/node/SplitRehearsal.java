@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.StateCapture;
@@ -80,7 +81,7 @@ final class SplitRehearsal {
                         new Command.SplitShard(split, split + 1, CUTS[split - 1], split, split + 1, members);
                 parent.apply(++index, CommandCodec.encode(Envelope.of(command)));
             }
-            new ReplicaProtocol.Changed(ReplicaProtocol.State.DONE, "it is split").encode(); // also on the loop
+            ReplicaProtocol.encode(Answer.done("it is split")); // also on the loop
             for (ShardStateMachine machine : machines) {
                 for (byte[] write : WRITTEN) {
                     machine.apply(machine.appliedIndex() + 1, write); // those of other slots are refused

@@ -2,9 +2,8 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.GroupName;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.State;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.nio.ByteBuffer;
@@ -149,18 +148,18 @@ final class Survivors {
     }
 
     /** Lets the replica here go on alone; asking again while it does is harmless. */
-    Changed goOn(GoOn request) {
+    Answer goOn(GoOn request) {
         ShardHost host = hosts.get(request.group);
         if (host == null || replicas == null || host.group().status().stateLost()) {
-            return new Changed(State.IMPOSSIBLE, "node " + self + " has no replica to go on from");
+            return Answer.refused("node " + self + " has no replica to go on from");
         }
         String leader = host.group().status().leader();
         if (leader != null) {
-            return new Changed(State.UNDER_WAY, "node " + self + " has heard of its leader " + leader + " just now");
+            return Answer.later("node " + self + " has heard of its leader " + leader + " just now");
         }
         Configuration logged = host.group().lastConfiguration();
         if (logged != null && logged.members().equals(List.of(host.member()))) {
-            return new Changed(State.UNDER_WAY, "node " + self + " is about to lead it");
+            return Answer.later("node " + self + " is about to lead it");
         }
         long version = Math.max(request.version, logged == null ? 0 : logged.version()) + LEAP;
         if (replicas.goOnAlone(request.group, version)) {
@@ -170,6 +169,6 @@ final class Survivors {
                     self,
                     GroupName.of(request.group));
         }
-        return new Changed(State.UNDER_WAY, "node " + self + " opens its replica anew");
+        return Answer.later("node " + self + " opens its replica anew");
     }
 }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.placement;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.Answer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.placement;
 
+import io.elastickv.embedded.internal.common.Answer;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -41,7 +42,7 @@ final class Attempt {
 
     /** Remembers an answer, and gives it back. */
     Answer heard(Answer answer, long now) {
-        if (answer.result() == Answer.Result.NO_ANSWER) {
+        if (answer.state() == Answer.State.NO_LEADER) {
             unansweredMillis = now;
         } else if (texts.size() < MAX_TEXTS && texts.add(answer.text())) {
             // Two hindrances that take turns are no progress.

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.placement;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import java.util.List;
@@ -88,7 +89,7 @@ final class MergeSteps implements Steps {
         Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
         Ownership owned = scene.actions().ownership(right.id());
         if (owned == null) {
-            attempt.heard(Answer.none("shard " + right.id() + " does not answer"), scene.now());
+            attempt.heard(Answer.noLeader("shard " + right.id() + " does not answer"), scene.now());
             return Advance.STAY;
         }
         Ownership.Given given = owned.given();
@@ -108,14 +109,14 @@ final class MergeSteps implements Steps {
         Actions.Measure measured =
                 scene.actions().measure(right.id(), right.slots().first());
         Answer answer = attempt.heard(measured.answer(), scene.now());
-        return switch (answer.result()) {
+        return switch (answer.state()) {
             case DONE -> {
                 int last = Math.min(measured.last(), right.slots().last());
                 SlotRange piece = new SlotRange(right.slots().first(), last);
                 long epoch = Math.max(left.epoch(), right.epoch()) + 1;
                 yield Advance.to(operation.at().then(Phase.GIVE, scene.now()).moving(epoch, piece));
             }
-            case IMPOSSIBLE -> givenUp(operation, merge, scene, answer.text());
+            case REFUSED -> givenUp(operation, merge, scene, answer.text());
             default -> Advance.STAY;
         };
     }
@@ -125,7 +126,7 @@ final class MergeSteps implements Steps {
         CatalogOperation.At at = operation.at();
         Answer answer = attempt.heard(
                 scene.actions().give(right.id(), right.epoch(), at.epoch(), piece(at), left.id()), scene.now());
-        if (answer.result() == Answer.Result.UNDER_WAY) {
+        if (answer.state() == Answer.State.LATER) {
             return Advance.STAY;
         }
         Ownership owned = scene.actions().ownership(right.id());
@@ -140,9 +141,7 @@ final class MergeSteps implements Steps {
             Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
             return givenUp(operation, merge, whole, scene, Steps.whyFenced(operation));
         }
-        return answer.result() == Answer.Result.IMPOSSIBLE
-                ? giveUp(operation, scene, attempt, answer.text())
-                : Advance.STAY;
+        return answer.state() == Answer.State.REFUSED ? giveUp(operation, scene, attempt, answer.text()) : Advance.STAY;
     }
 
     private static Advance absorb(

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.placement;
 
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
@@ -45,7 +46,7 @@ final class RecordSteps implements Steps {
         }
         String why = scene.whyNotEmpty(release.node());
         if (why != null) {
-            attempt.heard(Answer.underWay(why), scene.now());
+            attempt.heard(Answer.later(why), scene.now());
             return Advance.STAY;
         }
         return Advance.done("", edit -> edit.removeNode(release.node()));

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.placement;
 
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.Operation.OfReplicas;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
@@ -55,9 +56,9 @@ final class ReplicaSteps implements Steps {
             return takingBack(operation, task, scene, "node " + node + " is no member any more");
         }
         Answer answer = attempt.heard(scene.actions().addReplica(task.shard(), node), scene.now());
-        return switch (answer.result()) {
+        return switch (answer.state()) {
             case DONE -> added(operation, task, scene);
-            case IMPOSSIBLE -> takingBack(operation, task, scene, answer.text());
+            case REFUSED -> takingBack(operation, task, scene, answer.text());
             default -> Advance.STAY;
         };
     }
@@ -87,7 +88,7 @@ final class ReplicaSteps implements Steps {
         }
         Answer answer = attempt.heard(scene.actions().removeReplica(task.shard(), node), scene.now());
         String why = operation.at().note();
-        return switch (answer.result()) {
+        return switch (answer.state()) {
             case DONE -> {
                 // An attempt to add it may still be on its way: only what stays away for a while is gone.
                 yield attempt.hasSettled(scene)
@@ -96,7 +97,7 @@ final class ReplicaSteps implements Steps {
                         ? Advance.undone(why, edit -> Steps.stampFailure(edit, task.shard(), scene.now()))
                         : Advance.STAY;
             }
-            case IMPOSSIBLE ->
+            case REFUSED ->
                 Advance.failed(
                         why + "; it cannot be taken back: " + answer.text(),
                         edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
@@ -115,7 +116,7 @@ final class ReplicaSteps implements Steps {
         if (node.equals(leader)) {
             heir = added != null ? added : scene.heir(task.shard(), node);
             if (heir == null) {
-                attempt.heard(Answer.underWay("it leads, and no other replica could"), scene.now());
+                attempt.heard(Answer.later("it leads, and no other replica could"), scene.now());
                 return Advance.STAY;
             }
             if (!attempt.heard(scene.actions().transfer(task.shard(), heir), scene.now())
@@ -125,7 +126,7 @@ final class ReplicaSteps implements Steps {
         }
         String successor = heir != null ? heir : added != null ? added : leader;
         Answer answer = attempt.heard(scene.actions().removeReplica(task.shard(), node), scene.now());
-        return switch (answer.result()) {
+        return switch (answer.state()) {
             case DONE ->
                 Advance.done("", edit -> {
                     CatalogShard shard = edit.group(task.shard());
@@ -134,8 +135,7 @@ final class ReplicaSteps implements Steps {
                     }
                     stampMove(edit, task.shard(), scene.now());
                 });
-            case IMPOSSIBLE ->
-                Advance.failed(answer.text(), edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
+            case REFUSED -> Advance.failed(answer.text(), edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
             default -> Advance.STAY;
         };
     }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.placement;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import io.elastickv.embedded.internal.placement.plan.ShardStamps;
@@ -105,7 +106,7 @@ final class SplitSteps implements Steps {
                                 at.child(),
                                 at.epoch()),
                 scene.now());
-        if (answer.result() == Answer.Result.UNDER_WAY) {
+        if (answer.state() == Answer.State.LATER) {
             return Advance.STAY;
         }
         // The shard itself is asked: an answer may be about an attempt that was given up.
@@ -114,7 +115,7 @@ final class SplitSteps implements Steps {
             return Advance.STAY;
         }
         if (owned.epoch() == parent.epoch()) {
-            return answer.result() == Answer.Result.IMPOSSIBLE
+            return answer.state() == Answer.State.REFUSED
                     ? giveUp(operation, scene, attempt, answer.text())
                     : Advance.STAY;
         }
@@ -171,7 +172,7 @@ final class SplitSteps implements Steps {
             return Advance.done("it is split; nothing has these slots alone any more", edit -> {});
         }
         Answer answer = attempt.heard(scene.actions().transfer(subject.id(), leader), scene.now());
-        return switch (answer.result()) {
+        return switch (answer.state()) {
             case DONE ->
                 Advance.done("", edit -> {
                     CatalogShard shard = edit.group(subject.id());
@@ -179,7 +180,7 @@ final class SplitSteps implements Steps {
                         edit.put(shard.preferring(leader));
                     }
                 });
-            case IMPOSSIBLE -> {
+            case REFUSED -> {
                 // A replica that has not split yet is not there yet: it is asked for until that is unlikely.
                 yield attempt.hasStalled(scene.settings().settleMillis(), scene.now())
                         ? Advance.done("it is split, but not handed over: " + answer.text(), edit -> {})

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.placement;
 
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import org.jspecify.annotations.Nullable;
 

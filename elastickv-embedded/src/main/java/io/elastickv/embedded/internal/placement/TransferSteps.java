@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.placement;
 
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 
 /** Hands the leadership of a shard over and makes the new leader the preferred one. */
@@ -18,7 +19,7 @@ final class TransferSteps implements Steps {
             return undone(transfer, scene, leader + " has come to lead it meanwhile");
         }
         Answer answer = attempt.heard(scene.actions().transfer(transfer.shard(), transfer.to()), scene.now());
-        return switch (answer.result()) {
+        return switch (answer.state()) {
             case DONE ->
                 Advance.done("", edit -> {
                     CatalogShard shard = edit.group(transfer.shard());
@@ -27,7 +28,7 @@ final class TransferSteps implements Steps {
                                 .with(shard.stamps().transferred(scene.now())));
                     }
                 });
-            case IMPOSSIBLE -> undone(transfer, scene, answer.text());
+            case REFUSED -> undone(transfer, scene, answer.text());
             default -> Advance.STAY;
         };
     }

@@ -3,12 +3,12 @@ package io.elastickv.embedded.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.command.ClusterVersion;
-import io.elastickv.embedded.internal.node.AdminProtocol.Answer;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.AdminProtocol.Kind;
 import io.elastickv.embedded.internal.node.AdminProtocol.Request;
 import io.elastickv.embedded.internal.node.JoinProtocol.Join;
-import io.elastickv.embedded.internal.node.JoinProtocol.Joined;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -22,7 +22,7 @@ class AdminMessagesTest {
 
     private static final Join JOIN = new Join("n4", "ab", new PeerAddress("h", 7801), "z1");
     private static final Request REQUEST = new Request(Kind.MOVE, List.of("7", "n1", "n4"));
-    private static final Answer ANSWER = new Answer(AdminProtocol.State.LATER, "no", new byte[] {1, 2});
+    private static final Answer ANSWER = new Answer(Answer.State.LATER, "no", Bytes.copyOf(new byte[] {1, 2}));
 
     private static String hex(byte[] bytes) {
         return HexFormat.of().formatHex(bytes);
@@ -30,23 +30,30 @@ class AdminMessagesTest {
 
     @Test
     void theBytesStay() {
+        assertThat(List.of(Answer.DONE, Answer.refused(""), Answer.noLeader("")))
+                .map(answer -> hex(AdminProtocol.encode(answer)))
+                .containsExactly("000000", "010000", "030000");
+        assertThat(List.of(Answer.DONE, Answer.refused("")))
+                .map(answer -> hex(JoinProtocol.encode(answer)))
+                .containsExactly("00", "01");
         assertThat(hex(JOIN.encode()))
                 .isEqualTo("01" + "00026e34" + "00026162" + "0006683a37383031" + "00027a31" + "0002");
-        assertThat(hex(new Joined(JoinProtocol.State.LATER, "é").encode())).isEqualTo("02" + "c3a9");
+        assertThat(hex(JoinProtocol.encode(Answer.later("é")))).isEqualTo("02" + "c3a9");
         assertThat(hex(REQUEST.encode())).isEqualTo("01" + "06" + "03" + "000137" + "00026e31" + "00026e34");
-        assertThat(hex(ANSWER.encode())).isEqualTo("02" + "00026e6f" + "0102");
+        assertThat(hex(AdminProtocol.encode(ANSWER))).isEqualTo("02" + "00026e6f" + "0102");
     }
 
     @Test
     void whatIsWrittenIsRead() {
         assertThat(Join.decode(ByteBuffer.wrap(JOIN.encode()))).isEqualTo(JOIN);
         assertThat(Request.decode(ByteBuffer.wrap(REQUEST.encode()))).isEqualTo(REQUEST);
-        Joined refused = new Joined(JoinProtocol.State.REFUSED, "why");
-        assertThat(Joined.decode(ByteBuffer.wrap(refused.encode()))).isEqualTo(refused);
-        Answer answer = Answer.decode(ByteBuffer.wrap(ANSWER.encode()));
+        Answer refused = Answer.refused("why");
+        assertThat(JoinProtocol.answer(ByteBuffer.wrap(JoinProtocol.encode(refused))))
+                .isEqualTo(refused);
+        Answer answer = AdminProtocol.answer(ByteBuffer.wrap(AdminProtocol.encode(ANSWER)));
         assertThat(answer.state()).isEqualTo(ANSWER.state());
         assertThat(answer.text()).isEqualTo("no");
-        assertThat(answer.body()).containsExactly(1, 2);
+        assertThat(answer.body().toByteArray()).containsExactly(1, 2);
     }
 
     @Test
@@ -63,9 +70,10 @@ class AdminMessagesTest {
     void damageIsNamed() {
         refused(firstJoin(), Join::decode);
         refused(REQUEST.encode(), Request::decode);
-        assertThatIllegalArgumentException().isThrownBy(() -> Joined.decode(ByteBuffer.wrap(new byte[] {3})));
-        assertThatIllegalArgumentException().isThrownBy(() -> Joined.decode(ByteBuffer.wrap(new byte[] {})));
-        assertThatIllegalArgumentException().isThrownBy(() -> Answer.decode(ByteBuffer.wrap(new byte[] {4, 0, 0})));
+        assertThatIllegalArgumentException().isThrownBy(() -> JoinProtocol.answer(ByteBuffer.wrap(new byte[] {3})));
+        assertThatIllegalArgumentException().isThrownBy(() -> JoinProtocol.answer(ByteBuffer.wrap(new byte[] {})));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> AdminProtocol.answer(ByteBuffer.wrap(new byte[] {4, 0, 0})));
         byte[] newer = REQUEST.encode();
         newer[0] = 2;
         assertThatIllegalArgumentException()

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.LocalCluster;
-import io.elastickv.embedded.internal.placement.Answer;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.Ownership;
 import io.elastickv.embedded.internal.placement.ReplicaKey;
 import io.elastickv.embedded.internal.raft.FreezeCallback;
@@ -47,9 +47,9 @@ final class ClusterActionsIT {
                     .orElseThrow();
             ClusterActions mistaken =
                     new ClusterActions(shard -> ledBy(follower), leader.control(), shard -> List.of(), Waiting.REAL);
-            assertThat(mistaken.transfer(SHARD, follower).result()).isEqualTo(Answer.Result.NO_ANSWER);
+            assertThat(mistaken.transfer(SHARD, follower).state()).isEqualTo(Answer.State.NO_LEADER);
 
-            assertThat(askedOf(leader).transfer(SHARD, leader.name()).result()).isEqualTo(Answer.Result.DONE);
+            assertThat(askedOf(leader).transfer(SHARD, leader.name()).state()).isEqualTo(Answer.State.DONE);
         }
     }
 
@@ -61,7 +61,7 @@ final class ClusterActionsIT {
             ClusterActions actions =
                     new ClusterActions(shard -> null, leader(cluster, SHARD).control(), shard -> names, Waiting.REAL);
             assertThat(actions.ownership(SHARD)).isNotNull();
-            assertThat(actions.drop(SHARD, 7).result()).isEqualTo(Answer.Result.DONE);
+            assertThat(actions.drop(SHARD, 7).state()).isEqualTo(Answer.State.DONE);
             assertThat(new ClusterActions(
                                     shard -> null, leader(cluster, SHARD).control(), shard -> List.of(), Waiting.REAL)
                             .ownership(SHARD))
@@ -95,30 +95,30 @@ final class ClusterActionsIT {
             Ownership before = Objects.requireNonNull(actions.ownership(SHARD));
             SlotRange slots = before.slots().get(0);
 
-            assertThat(actions.fence(SHARD, before.epoch(), before.epoch() + 1).result())
-                    .isEqualTo(Answer.Result.DONE);
+            assertThat(actions.fence(SHARD, before.epoch(), before.epoch() + 1).state())
+                    .isEqualTo(Answer.State.DONE);
             Ownership fenced = new Ownership(before.epoch() + 1, before.slots(), null);
             assertThat(actions.ownership(SHARD)).isEqualTo(fenced);
             assertThat(actions.give(SHARD, before.epoch(), before.epoch() + 1, slots, 0)
-                            .result())
-                    .isEqualTo(Answer.Result.IMPOSSIBLE);
-            assertThat(actions.fence(SHARD, before.epoch(), before.epoch() + 2).result())
-                    .isEqualTo(Answer.Result.DONE);
+                            .state())
+                    .isEqualTo(Answer.State.REFUSED);
+            assertThat(actions.fence(SHARD, before.epoch(), before.epoch() + 2).state())
+                    .isEqualTo(Answer.State.DONE);
             assertThat(actions.ownership(SHARD)).isEqualTo(fenced);
 
             ShardHost host = Objects.requireNonNull(node.hosts().get(SHARD));
             long token = freeze(host);
             assertThat(actions.give(SHARD, fenced.epoch(), fenced.epoch() + 1, slots, 0)
-                            .result())
-                    .isEqualTo(Answer.Result.NO_ANSWER);
-            assertThat(actions.fence(SHARD, fenced.epoch(), fenced.epoch() + 1).result())
+                            .state())
+                    .isEqualTo(Answer.State.NO_LEADER);
+            assertThat(actions.fence(SHARD, fenced.epoch(), fenced.epoch() + 1).state())
                     .as("what is given is in the log, and may still happen")
-                    .isEqualTo(Answer.Result.NO_ANSWER);
+                    .isEqualTo(Answer.State.NO_LEADER);
             host.loop().execute(() -> host.group().thaw(token));
             Awaitility.await()
                     .untilAsserted(() -> assertThat(actions.fence(SHARD, fenced.epoch(), fenced.epoch() + 1)
-                                    .result())
-                            .isEqualTo(Answer.Result.DONE));
+                                    .state())
+                            .isEqualTo(Answer.State.DONE));
             assertThat(actions.ownership(SHARD))
                     .isEqualTo(new Ownership(
                             fenced.epoch() + 1, List.of(), new Ownership.Given(fenced.epoch() + 1, slots, 0)));

@@ -2,9 +2,9 @@ package io.elastickv.embedded.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.node.JoinProtocol.Join;
-import io.elastickv.embedded.internal.node.JoinProtocol.Joined;
-import io.elastickv.embedded.internal.node.JoinProtocol.State;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.placement.Member;
 import io.elastickv.embedded.internal.transport.PeerAddress;
@@ -35,7 +35,7 @@ class JoiningTest {
             why -> outcomes.add("refused: " + why));
 
     private void answer(State state, String text) {
-        pending.remove(0).success(ByteBuffer.wrap(new Joined(state, text).encode()));
+        pending.remove(0).success(ByteBuffer.wrap(JoinProtocol.encode(new Answer(state, text))));
     }
 
     @Test
@@ -50,7 +50,7 @@ class JoiningTest {
         assertThat(joining.problem()).isEqualTo("h:2 says: not yet");
         joining.poll();
         assertThat(asked).containsExactly("h:1", "h:2", "h:1");
-        answer(State.MEMBER, LAYOUT.toText());
+        answer(State.DONE, LAYOUT.toText());
         assertThat(joining.poll()).as("has more to do").isFalse();
         assertThat(asked).hasSize(3);
         assertThat(outcomes).containsExactly("joined " + LAYOUT.clusterIdText());
@@ -68,7 +68,7 @@ class JoiningTest {
     @Test
     void whatCannotBeReadIsNoOutcome() {
         joining.poll();
-        answer(State.MEMBER, "elastickv-layout 99");
+        answer(State.DONE, "elastickv-layout 99");
         assertThat(joining.problem()).contains("cannot be read");
         joining.poll();
         pending.remove(0).success(ByteBuffer.wrap(new byte[] {9}));
@@ -76,7 +76,7 @@ class JoiningTest {
         assertThat(asked).hasSize(3);
         assertThat(outcomes).isEmpty();
         joining.stop();
-        answer(State.MEMBER, LAYOUT.toText());
+        answer(State.DONE, LAYOUT.toText());
         assertThat(outcomes).as("after the end").isEmpty();
     }
 }

@@ -11,11 +11,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.node.OwnershipProtocol.Absorb;
 import io.elastickv.embedded.internal.node.OwnershipProtocol.Give;
 import io.elastickv.embedded.internal.node.OwnershipProtocol.Owned;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,16 +31,16 @@ import org.junit.jupiter.api.Test;
 final class MergeIT {
 
     /** Asks until it is done. */
-    private static void until(String what, Supplier<Changed> step) {
+    private static void until(String what, Supplier<Answer> step) {
         Awaitility.await(what)
                 .atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> {
-                    Changed changed = step.get();
-                    assertThat(changed == null ? State.UNDER_WAY : changed.state())
+                    Answer changed = step.get();
+                    assertThat(changed == null ? State.LATER : changed.state())
                             .as("%s: %s", what, changed)
-                            .isNotEqualTo(State.IMPOSSIBLE);
-                    return changed != null && changed.state() == State.DONE;
+                            .isNotEqualTo(State.REFUSED);
+                    return changed != null && changed.isDone();
                 });
     }
 

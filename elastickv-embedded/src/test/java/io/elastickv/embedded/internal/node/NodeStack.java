@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.placement.Actions;
 import io.elastickv.embedded.internal.placement.Catalog;
@@ -282,7 +283,7 @@ public final class NodeStack {
                 version);
         handlers.put(OwnershipProtocol.METHOD_REMOVE, (from, payload, responder) -> {
             int shard = payload.getInt();
-            host.control(() -> responder.reply(removeShard(shard).encode()));
+            host.control(() -> responder.reply(ReplicaProtocol.encode(removeShard(shard))));
         });
         handlers.put(ReplicaProtocol.METHOD_MAKE, (from, payload, responder) -> {
             ReplicaProtocol.Make request = ReplicaProtocol.Make.decode(payload);
@@ -343,14 +344,12 @@ public final class NodeStack {
         hosts.values().forEach(this::prefer);
     }
 
-    private ReplicaProtocol.Changed removeShard(int shard) {
+    private Answer removeShard(int shard) {
         if (!open) {
-            return new ReplicaProtocol.Changed(ReplicaProtocol.State.UNDER_WAY, "it is not open");
+            return Answer.later("it is not open");
         }
         String hindrance = replicas.removeShard(shard);
-        return hindrance == null
-                ? new ReplicaProtocol.Changed(ReplicaProtocol.State.DONE, "it has no replica of shard " + shard)
-                : new ReplicaProtocol.Changed(ReplicaProtocol.State.UNDER_WAY, hindrance);
+        return hindrance == null ? Answer.done("it has no replica of shard " + shard) : Answer.later(hindrance);
     }
 
     private ReplicaProtocol.Made make(ReplicaProtocol.Make request) {

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Change;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Made;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Make;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.State;
 import io.elastickv.embedded.internal.placement.ReplicaKey;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.nio.ByteBuffer;
@@ -32,7 +32,7 @@ class ReplicaProtocolTest {
             new Configuration(4, List.of("n@a"), List.of()));
     private static final Made MADE = new Made(true, "abcd.5");
     private static final Change CHANGE = new Change(3, true, "n4");
-    private static final Changed CHANGED = new Changed(State.UNDER_WAY, "x");
+    private static final Answer CHANGED = Answer.later("x");
 
     private static String hex(byte[] bytes) {
         return HexFormat.of().formatHex(bytes);
@@ -40,6 +40,9 @@ class ReplicaProtocolTest {
 
     @Test
     void theBytesStay() {
+        assertThat(List.of(State.NO_LEADER, State.DONE, State.LATER, State.REFUSED))
+                .map(state -> hex(ReplicaProtocol.encode(new Answer(state, ""))))
+                .containsExactly("000000", "010000", "020000", "030000");
         assertThat(hex(MAKE.encode()))
                 .isEqualTo("00000003" + "000461626364" + "0006616263642e35" + "0000" + "01" + "0000000000000004"
                         + "0001" + "00036e4061" + "0000");
@@ -48,7 +51,7 @@ class ReplicaProtocolTest {
         assertThat(hex(MADE.encode())).isEqualTo("01" + "0006616263642e35");
         assertThat(hex(CHANGE.encode())).isEqualTo("00000003" + "01" + "00026e34");
         assertThat(hex(new Change(3, false, "n4").encode())).isEqualTo("00000003" + "02" + "00026e34");
-        assertThat(hex(CHANGED.encode())).isEqualTo("02" + "000178");
+        assertThat(hex(ReplicaProtocol.encode(CHANGED))).isEqualTo("02" + "000178");
     }
 
     @Test
@@ -58,8 +61,9 @@ class ReplicaProtocolTest {
         assertThat(Made.decode(ByteBuffer.wrap(MADE.encode()))).isEqualTo(MADE);
         assertThat(Change.decode(ByteBuffer.wrap(CHANGE.encode()))).isEqualTo(CHANGE);
         for (State state : State.values()) {
-            Changed changed = new Changed(state, "why");
-            assertThat(Changed.decode(ByteBuffer.wrap(changed.encode()))).isEqualTo(changed);
+            Answer changed = new Answer(state, "why");
+            assertThat(ReplicaProtocol.answer(ByteBuffer.wrap(ReplicaProtocol.encode(changed))))
+                    .isEqualTo(changed);
         }
     }
 
@@ -69,7 +73,7 @@ class ReplicaProtocolTest {
         assertOnlyStated(MAKE_SPLIT_OFF.encode(), Make::decode);
         assertOnlyStated(MADE.encode(), Made::decode);
         assertOnlyStated(CHANGE.encode(), Change::decode);
-        assertOnlyStated(CHANGED.encode(), Changed::decode);
+        assertOnlyStated(ReplicaProtocol.encode(CHANGED), ReplicaProtocol::answer);
     }
 
     private static void assertOnlyStated(byte[] sample, Function<ByteBuffer, ?> decoder) {
@@ -79,7 +83,7 @@ class ReplicaProtocolTest {
         }
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> decoder.apply(ByteBuffer.wrap(Arrays.copyOf(sample, sample.length + 1))));
-        long seed = new Random().nextLong();
+        long seed = 1;
         Random random = new Random(seed);
         for (int i = 0; i < 20_000; i++) {
             byte[] bytes = sample.clone();

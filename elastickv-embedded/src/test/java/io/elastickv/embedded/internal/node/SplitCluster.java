@@ -7,8 +7,8 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.Changed;
-import io.elastickv.embedded.internal.node.ReplicaProtocol.State;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.raft.core.Role;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,12 +60,12 @@ final class SplitCluster {
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> {
                     EmbeddedNode leader = leader(cluster, shard);
-                    Changed changed = leader.control()
+                    Answer changed = leader.control()
                             .split(leader.name(), shard, epoch, epoch + 1, firstSlot, child, epoch + 1, deadline());
-                    assertThat(changed == null ? State.UNDER_WAY : changed.state())
+                    assertThat(changed == null ? State.LATER : changed.state())
                             .as("%s", changed)
-                            .isNotEqualTo(State.IMPOSSIBLE);
-                    return changed != null && changed.state() == State.DONE;
+                            .isNotEqualTo(State.REFUSED);
+                    return changed != null && changed.isDone();
                 });
     }
 

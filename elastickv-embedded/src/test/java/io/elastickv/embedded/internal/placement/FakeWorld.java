@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.placement;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.plan.Loads;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
 import io.elastickv.embedded.internal.placement.plan.ShardLoad;
@@ -205,7 +206,7 @@ final class FakeWorld implements Actions, Sight {
         Group group = groups.get(id);
         Answer answer;
         if (fate == Fate.LOST || (group != null && group.leader == null)) {
-            answer = Answer.none("no answer");
+            answer = Answer.noLeader("no answer");
         } else if (fate == Fate.LATE) {
             late.add(new Late(now + random.nextLong(lateMillis), () -> {
                 Group then = groups.get(id);
@@ -213,10 +214,10 @@ final class FakeWorld implements Actions, Sight {
                     Answer unused = effect.apply(then);
                 }
             }));
-            answer = Answer.none("no answer");
+            answer = Answer.noLeader("no answer");
         } else {
             Answer real = effect.apply(group);
-            answer = fate == Fate.SILENT ? Answer.none("no answer") : real;
+            answer = fate == Fate.SILENT ? Answer.noLeader("no answer") : real;
         }
         log.add(now + " " + what + ": " + answer + (fate == Fate.DONE ? "" : " (" + fate + ")"));
         hook.run();
@@ -227,22 +228,22 @@ final class FakeWorld implements Actions, Sight {
     public Answer addReplica(int shard, String node) {
         return act(shard, "add " + shard + " " + node, group -> {
             if (group == null) {
-                return Answer.impossible("no shard " + shard);
+                return Answer.refused("no shard " + shard);
             }
             if (isVoter(group, node)) {
                 return Answer.DONE;
             }
             if (!isUp(node)) {
-                return Answer.underWay("node " + node + " does not answer");
+                return Answer.later("node " + node + " does not answer");
             }
             Replica replica = group.replicas.get(node);
             if (replica == null) {
                 group.replicas.put(node, new Replica(false));
                 group.version++;
-                return Answer.underWay("it fetches");
+                return Answer.later("it fetches");
             }
             if (++replica.progress < 3) {
-                return Answer.underWay("it has fetched " + replica.progress);
+                return Answer.later("it has fetched " + replica.progress);
             }
             replica.voter = true;
             group.version++;
@@ -257,12 +258,12 @@ final class FakeWorld implements Actions, Sight {
                 return Answer.DONE;
             }
             if (group.replicas.size() == 1) {
-                return Answer.impossible("there is no other replica");
+                return Answer.refused("there is no other replica");
             }
             if (isVoter(group, node)) {
                 long left = healthy(group) - (isUp(node) ? 1 : 0);
                 if (left * 2 <= voters(group) - 1) {
-                    return Answer.underWay("it would lose its quorum");
+                    return Answer.later("it would lose its quorum");
                 }
             }
             if (node.equals(group.leader)) {
@@ -273,7 +274,7 @@ final class FakeWorld implements Actions, Sight {
                         .orElse(null);
                 if (group.leader == null) {
                     group.leader = node;
-                    return Answer.underWay("nobody else could lead it");
+                    return Answer.later("nobody else could lead it");
                 }
                 group.term++;
             }
@@ -288,13 +289,13 @@ final class FakeWorld implements Actions, Sight {
     public Answer transfer(int shard, String node) {
         return act(shard, "transfer " + shard + " " + node, group -> {
             if (group == null || !isVoter(group, node)) {
-                return Answer.impossible(node + " has no replica that votes");
+                return Answer.refused(node + " has no replica that votes");
             }
             if (!isUp(node)) {
-                return Answer.underWay(node + " does not answer");
+                return Answer.later(node + " does not answer");
             }
             if (node.equals(neverLeads)) {
-                return Answer.underWay("it is handed over");
+                return Answer.later("it is handed over");
             }
             if (!node.equals(group.leader)) {
                 group.leader = node;
@@ -316,11 +317,11 @@ final class FakeWorld implements Actions, Sight {
                             || group.slots == null
                             || firstSlot <= group.slots.first()
                             || firstSlot > group.slots.last()) {
-                        return Answer.impossible("another epoch, or not its slot");
+                        return Answer.refused("another epoch, or not its slot");
                     }
                     if (groups.containsKey(child)) {
                         violations.add("shard " + child + " is made twice");
-                        return Answer.impossible("it is there");
+                        return Answer.refused("it is there");
                     }
                     Group made = new Group(child);
                     made.epoch = childEpoch;
@@ -353,7 +354,7 @@ final class FakeWorld implements Actions, Sight {
         return act(shard, "give " + shard + " " + piece + " to " + to, VERY_LATE_MILLIS, group -> {
             Ownership.Given asked = new Ownership.Given(epoch, piece, to);
             if (group == null) {
-                return Answer.impossible("no shard " + shard);
+                return Answer.refused("no shard " + shard);
             }
             if (asked.equals(group.given)) {
                 return Answer.DONE;
@@ -363,7 +364,7 @@ final class FakeWorld implements Actions, Sight {
                     || group.slots == null
                     || group.slots.first() != piece.first()
                     || piece.last() > group.slots.last()) {
-                return Answer.impossible("another epoch, or not its slots");
+                return Answer.refused("another epoch, or not its slots");
             }
             group.given = asked;
             group.epoch = epoch;
@@ -377,20 +378,20 @@ final class FakeWorld implements Actions, Sight {
     public Answer absorb(int shard, int from, long epoch, SlotRange piece) {
         return act(shard, "absorb " + shard + " " + piece + " of " + from, group -> {
             if (group == null) {
-                return Answer.impossible("no shard " + shard);
+                return Answer.refused("no shard " + shard);
             }
             Group giving = groups.get(from);
             if (group.absorbed.contains(from + "@" + epoch)) {
                 // Nobody routes to a shard that owns nothing, so its leader, which is asked, is not known any more.
-                return giving == null || giving.slots == null ? Answer.none("no leader is known") : Answer.DONE;
+                return giving == null || giving.slots == null ? Answer.noLeader("no leader is known") : Answer.DONE;
             }
             if (giving == null || giving.leader == null) {
-                return Answer.underWay("shard " + from + " does not answer");
+                return Answer.later("shard " + from + " does not answer");
             }
             if (!new Ownership.Given(epoch, piece, shard).equals(giving.given)
                     || group.slots.last() + 1 != piece.first()) {
                 violations.add("shard " + shard + " is to absorb " + piece + " that " + from + " did not give");
-                return Answer.impossible("not given");
+                return Answer.refused("not given");
             }
             group.slots = new SlotRange(group.slots.first(), piece.last());
             group.epoch = epoch;
@@ -429,13 +430,13 @@ final class FakeWorld implements Actions, Sight {
         Answer answer = Answer.DONE;
         if (group != null && group.slots != null) {
             violations.add("shard " + shard + " is to be deleted with its slots");
-            answer = Answer.impossible("it owns slots");
+            answer = Answer.refused("it owns slots");
         } else if (group != null && fates.get() == Fate.DONE) {
             for (String node : nodes) {
                 if (isUp(node)) {
                     group.replicas.remove(node);
                 } else if (group.replicas.containsKey(node)) {
-                    answer = Answer.underWay("node " + node + " does not answer");
+                    answer = Answer.later("node " + node + " does not answer");
                 }
             }
             group.leader = null;
@@ -443,7 +444,7 @@ final class FakeWorld implements Actions, Sight {
                 groups.remove(shard);
             }
         } else if (group != null) {
-            answer = Answer.none("no answer");
+            answer = Answer.noLeader("no answer");
         }
         log.add(now + " remove " + shard + " " + nodes + ": " + answer);
         hook.run();

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.simulation;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.Actions;
-import io.elastickv.embedded.internal.placement.Answer;
 import io.elastickv.embedded.internal.placement.Ownership;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
