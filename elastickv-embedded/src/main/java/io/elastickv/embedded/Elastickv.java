@@ -67,6 +67,7 @@ public final class Elastickv {
     private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
     private NodeConfig.Driving driving = NodeConfig.Driving.DEFAULT;
     private NodeConfig.@Nullable Scaling scaling;
+    private int probePort;
     private LinkFilter linkFilter = LinkFilter.OPEN;
     private LongSupplier wallMillis = System::currentTimeMillis;
 
@@ -289,6 +290,12 @@ public final class Elastickv {
         return this;
     }
 
+    /** Answers {@code jmx=RAFT} of JGroups' probe on this TCP port of the loopback interface, with what JMX shows of each replica. Default: 0, no such port. */
+    public Elastickv probePort(int loopbackPort) {
+        this.probePort = loopbackPort;
+        return this;
+    }
+
     /** For tests that place replicas themselves: the node never does anything to the placement by itself. */
     Elastickv withoutPlacementDriver() {
         return driving(NodeConfig.Driving.OFF);
@@ -354,6 +361,11 @@ public final class Elastickv {
             SettingChecks.members(address, seeds, join);
         }
         SettingChecks.zone(zone);
+        SettingChecks.range("probePort", probePort, 0, 65_535);
+        if (storageless && probePort != 0) {
+            throw new IllegalArgumentException(
+                    "probePort = " + probePort + ": a storage-less node has no replicas to show");
+        }
         SettingChecks.range("shards", shards, 1, KeySlot.COUNT);
         SettingChecks.range("replicationFactor", replicationFactor, 1, 7);
         SettingChecks.range("eventLoops", eventLoops, 1, 256);
@@ -390,6 +402,7 @@ public final class Elastickv {
                 spreading,
                 driving,
                 scaling,
+                probePort,
                 linkFilter,
                 wallMillis);
     }

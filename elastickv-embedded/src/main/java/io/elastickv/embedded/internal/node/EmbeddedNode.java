@@ -219,6 +219,9 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
 
     private void begin() {
         loops.start();
+        if (storage != null && config.probePort() != 0) {
+            storage.diagnostics().answerProbe(config.probePort());
+        }
         enterCluster();
         threads.every(STATUS_MILLIS, this::tellStatus);
         new Evictor(shards.values(), threads.readers(), clock, System::nanoTime).begin(threads, lifecycle::isOpen);

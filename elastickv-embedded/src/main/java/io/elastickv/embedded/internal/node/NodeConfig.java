@@ -46,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  * @param spreading when load is spread over the nodes
  * @param driving how the node drives the placement when it leads the catalog
  * @param scaling who adds and removes nodes, and when; null if nobody does
+ * @param probePort where JGroups' probe is answered; 0 for nowhere
  * @param linkFilter what may pass the network: for tests
  * @param wallMillis the wall clock
  */
@@ -75,6 +76,7 @@ public record NodeConfig(
         LoadSpreading spreading,
         Driving driving,
         @Nullable Scaling scaling,
+        int probePort,
         LinkFilter linkFilter,
         LongSupplier wallMillis) {
 

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.NodeMetrics;
+import io.elastickv.embedded.internal.placement.Catalog;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -8,6 +9,7 @@ import io.elastickv.embedded.internal.raft.log.NodeLogStats;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.RaftDiagnostics;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +35,7 @@ final class NodeStorage implements AutoCloseable {
     private final SplitOffs splitOffs;
     private final NodeCheckpoints checkpoints;
     private final LocalReplicas replicas;
+    private final RaftDiagnostics diagnostics;
 
     /**
      * No replica is open yet.
@@ -59,6 +62,7 @@ final class NodeStorage implements AutoCloseable {
         this.log = log;
         this.hosts = hosts;
         this.threads = threads;
+        this.diagnostics = new RaftDiagnostics(self, channel);
         this.splitOffs = new SplitOffs();
         splitOffs.onSplit(new SplitListener() {
             @Override
@@ -86,13 +90,21 @@ final class NodeStorage implements AutoCloseable {
                         splitOffs),
                 checkpoints::require,
                 splitOffs,
-                host -> channel.openShard(
-                        host.group().groupId(), "shard-" + host.group().groupId(), host),
+                this::show,
                 threads.readers(),
                 threads.background(),
                 threads.births(),
                 peers::others,
                 System::nanoTime);
+    }
+
+    private AutoCloseable show(ShardHost host) {
+        int group = host.group().groupId();
+        return diagnostics.show(group == Catalog.GROUP ? "catalog" : "shard-" + group, host::raftStatus);
+    }
+
+    RaftDiagnostics diagnostics() {
+        return diagnostics;
     }
 
     NodeDirectory directory() {
@@ -190,6 +202,7 @@ final class NodeStorage implements AutoCloseable {
     /** Frees all that the replicas hold, and the directory; after the end of the loops and of the network. */
     @Override
     public void close() {
+        diagnostics.close();
         NodeFiles.closeQuietly(log);
         hosts.values().forEach(ShardHost::close);
         NodeFiles.closeQuietly(splitOffs);

@@ -18,14 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas that take part in their groups on this node, and those who are told so: the node's own callers and users of
- * JGroups-raft. Thread-safe.
+ * The replicas that take part in their groups on this node, and those who are told so: the node's own callers and JMX. Thread-safe.
  */
 final class RunningReplicas {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunningReplicas.class);
 
-    /** Shows a replica to those who use JGroups-raft; what it gives ends that. */
+    /** Shows a replica to operators; what it gives ends that. */
     interface Face {
         AutoCloseable open(ShardHost host);
     }
@@ -194,7 +193,7 @@ final class RunningReplicas {
             try {
                 open.close();
             } catch (Exception e) {
-                LOG.warn("node {}: the channel of {} did not close", self, GroupName.of(shard), e);
+                LOG.warn("node {}: {} is still shown in JMX", self, GroupName.of(shard), e);
             }
         }
     }

@@ -2,38 +2,26 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.backup.CheckpointedState;
 import io.elastickv.embedded.internal.backup.ExportableShard;
-import io.elastickv.embedded.internal.command.Command;
-import io.elastickv.embedded.internal.command.CommandCodec;
-import io.elastickv.embedded.internal.command.CommandLimits;
-import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.Query;
-import io.elastickv.embedded.internal.command.QueryCodec;
-import io.elastickv.embedded.internal.command.QueryResult;
-import io.elastickv.embedded.internal.command.ResultCodec;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.placement.LoadReporter;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
-import io.elastickv.embedded.internal.raft.ProposalCallback;
-import io.elastickv.embedded.internal.raft.ReadCallback;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
-import io.elastickv.embedded.internal.transport.ShardPort;
-import io.elastickv.embedded.internal.transport.ShardRole;
+import io.elastickv.embedded.internal.transport.RaftStatus;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A replica on this node with all that belongs to it; also what JGroups-raft users see of it. */
-final class ShardHost implements ShardPort {
+/** A replica on this node with all that belongs to it. */
+final class ShardHost {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardHost.class);
     /** Fewer that are not applied yet are only the newest ones. */
@@ -227,106 +215,20 @@ final class ShardHost implements ShardPort {
         }
     }
 
-    // ---- ShardPort
-
-    @Override
-    public ShardRole role() {
-        return group.status().role() == Role.LEADER ? ShardRole.LEADER : ShardRole.FOLLOWER;
-    }
-
-    @Override
-    public @Nullable String leaderName() {
-        return group.status().leader();
-    }
-
-    @Override
-    public long term() {
-        return group.status().term();
-    }
-
-    @Override
-    public long commitIndex() {
-        return group.status().commitIndex();
-    }
-
-    @Override
-    public long lastAppended() {
-        return group.status().lastIndex();
-    }
-
-    @Override
-    public List<String> members() {
+    /** The nodes of the voters. */
+    List<String> members() {
         return ShardMembers.nodes(group.status().committedConfiguration());
     }
 
-    @Override
-    public CompletableFuture<byte[]> propose(byte[] command) {
-        CompletableFuture<byte[]> future = new CompletableFuture<>();
-        if (command.length > CommandLimits.MAX_COMMAND_BYTES) {
-            // In the log it could not be sent to the other replicas, for ever.
-            future.completeExceptionally(new IllegalArgumentException(
-                    "command of " + command.length + " bytes: must have at most " + CommandLimits.MAX_COMMAND_BYTES));
-            return future;
-        }
-        byte[] envelope = command.clone();
-        try {
-            Command decoded = CommandCodec.decode(envelope).command();
-            if (decoded instanceof Command.SplitShard
-                    || decoded instanceof Command.GiveSlots
-                    || decoded instanceof Command.AbsorbSlots
-                    || decoded instanceof Command.AbsorbPart
-                    || decoded instanceof Command.DropSlots
-                    || decoded instanceof Command.RaiseEpoch) {
-                throw new IllegalArgumentException("slots are moved by the cluster only");
-            }
-        } catch (RuntimeException e) {
-            future.completeExceptionally(e);
-            return future;
-        }
-        loop().execute(() -> endpoint.write(envelope, new ProposalCallback() {
-            @Override
-            public void applied(Object result) {
-                future.complete(ResultCodec.encode((CommandResult) result));
-            }
-
-            @Override
-            public void notProposed(Refusal reason, @Nullable String leaderHint) {
-                future.completeExceptionally(new IllegalStateException(
-                        "not proposed: " + reason + (leaderHint == null ? "" : ", the leader is " + leaderHint)));
-            }
-
-            @Override
-            public void unknown() {
-                future.completeExceptionally(
-                        new IllegalStateException("the leadership was lost; the command may or may not be committed"));
-            }
-        }));
-        return future;
-    }
-
-    @Override
-    public CompletableFuture<byte[]> read(byte[] query) {
-        CompletableFuture<byte[]> future = new CompletableFuture<>();
-        Query decoded;
-        try {
-            decoded = QueryCodec.decode(query);
-        } catch (RuntimeException e) {
-            future.completeExceptionally(e);
-            return future;
-        }
-        loop().execute(() -> group.read(new ReadCallback() {
-            @Override
-            public void ready(long leaderWallMillis) {
-                QueryResult result = stateMachine.query(decoded, leaderWallMillis);
-                future.complete(QueryCodec.encode(result));
-            }
-
-            @Override
-            public void failed(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
-                future.completeExceptionally(new IllegalStateException(
-                        "no confirmed read: " + reason + (leaderHint == null ? "" : ", the leader is " + leaderHint)));
-            }
-        }));
-        return future;
+    /** What operators are shown. Any thread. */
+    RaftStatus raftStatus() {
+        ReplicaStatus status = group.status();
+        return new RaftStatus(
+                status.role() == Role.LEADER,
+                status.leader(),
+                status.term(),
+                status.commitIndex(),
+                status.lastIndex(),
+                members());
     }
 }

@@ -18,7 +18,6 @@ import java.util.Objects;
  *     large ones, of which one may always wait
  * @param maxMessageBytes the largest payload, sent or received
  * @param linkFilter what may pass: for tests
- * @param diagnostics whether JGroups' probe socket is opened (it uses multicast)
  */
 public record ChannelConfig(
         String clusterName,
@@ -30,8 +29,7 @@ public record ChannelConfig(
         Timeouts timeouts,
         int maxOutboxBytesPerPeer,
         int maxMessageBytes,
-        LinkFilter linkFilter,
-        boolean diagnostics) {
+        LinkFilter linkFilter) {
 
     /** Default of {@link #maxOutboxBytesPerPeer}: three of the largest values. */
     public static final int DEFAULT_MAX_OUTBOX_BYTES_PER_PEER = 64 << 20;
@@ -124,7 +122,6 @@ public record ChannelConfig(
         private int maxOutboxBytesPerPeer = DEFAULT_MAX_OUTBOX_BYTES_PER_PEER;
         private int maxMessageBytes = DEFAULT_MAX_MESSAGE_BYTES;
         private LinkFilter linkFilter = LinkFilter.OPEN;
-        private boolean diagnostics;
 
         private Builder(String clusterName, String nodeName, PeerAddress bindAddress, long incarnation) {
             this.clusterName = clusterName;
@@ -163,11 +160,6 @@ public record ChannelConfig(
             return this;
         }
 
-        public Builder diagnostics(boolean value) {
-            diagnostics = value;
-            return this;
-        }
-
         public ChannelConfig build() {
             return new ChannelConfig(
                     clusterName,
@@ -179,8 +171,7 @@ public record ChannelConfig(
                     timeouts,
                     maxOutboxBytesPerPeer,
                     maxMessageBytes,
-                    linkFilter,
-                    diagnostics);
+                    linkFilter);
         }
     }
 }

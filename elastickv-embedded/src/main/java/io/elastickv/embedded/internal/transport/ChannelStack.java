@@ -13,12 +13,9 @@ import java.util.function.Predicate;
 import org.jgroups.Address;
 import org.jgroups.Event;
 import org.jgroups.JChannel;
-import org.jgroups.Message;
 import org.jgroups.PhysicalAddress;
 import org.jgroups.conf.ClassConfigurator;
-import org.jgroups.fork.UnknownForkHandler;
 import org.jgroups.protocols.FD_ALL3;
-import org.jgroups.protocols.FORK;
 import org.jgroups.protocols.FRAG2;
 import org.jgroups.protocols.MERGE3;
 import org.jgroups.protocols.PingData;
@@ -35,7 +32,6 @@ import org.jgroups.util.ExtendedUUID;
 import org.jgroups.util.NameCache;
 import org.jgroups.util.Responses;
 import org.jgroups.util.Util;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the JGroups stack of a node. Everything is bound to the node's address and one port; nothing uses multicast.
@@ -106,11 +102,9 @@ final class ChannelStack {
                 .printLocalAddress(false)
                 .logCollectMessages(false)
                 .logViewWarnings(false);
-        FORK fork = new FORK();
-        fork.setUnknownForkHandler(new IgnoreUnknownForks());
 
-        JChannel channel = new OwnChannel(
-                tcp, discovery, merge, heartbeats, verify, nakack, unicast, stable, gms, new FRAG2(), fork);
+        JChannel channel =
+                new OwnChannel(tcp, discovery, merge, heartbeats, verify, nakack, unicast, stable, gms, new FRAG2());
         tcp.setBindPort(config.bindAddress().port());
         channel.setName(config.nodeName());
         channel.setDiscardOwnMessages(false);
@@ -217,19 +211,6 @@ final class ChannelStack {
         @Override
         public boolean isDynamic() {
             return true; // or a transport would not accept port 0
-        }
-    }
-
-    /** A node need not have a replica of every shard. */
-    private static final class IgnoreUnknownForks implements UnknownForkHandler {
-        @Override
-        public @Nullable Object handleUnknownForkStack(Message message, String forkStackId) {
-            return null;
-        }
-
-        @Override
-        public @Nullable Object handleUnknownForkChannel(Message message, String forkChannelId) {
-            return null;
         }
     }
 }

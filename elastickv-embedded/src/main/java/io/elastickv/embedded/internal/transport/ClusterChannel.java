@@ -2,13 +2,10 @@ package io.elastickv.embedded.internal.transport;
 
 import java.net.InetAddress;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import org.jgroups.JChannel;
 import org.jgroups.PhysicalAddress;
-import org.jgroups.fork.ForkChannel;
 import org.jgroups.stack.IpAddress;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,12 +14,12 @@ import org.slf4j.LoggerFactory;
 /**
  * The network of one node: one JGroups channel, and over its connections the frames that carry group messages and calls.
  *
- * <p>Membership, views, and the fork of each shard are JGroups'. What the groups say to one another does not pass through
+ * <p>Membership and views are JGroups'. What the groups say to one another does not pass through
  * JGroups' protocols: consensus tolerates loss, so it needs no second layer of sequence numbers and retransmission, and
  * all that waits for one peer, of whatever group, leaves in one frame (docs/adr/0010). Frames need no common view: a peer is
  * reachable as soon as its process is.
  *
- * <p>Thread-safe. No method blocks except {@link #start}, {@link #openShard} and {@link #close}.
+ * <p>Thread-safe. No method blocks except {@link #start} and {@link #close}.
  */
 public final class ClusterChannel implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ClusterChannel.class);
@@ -44,7 +41,6 @@ public final class ClusterChannel implements AutoCloseable {
     private final FrameReceiver receiver;
     private final ViewTracker views;
     private final SeedLinks seedLinks;
-    private final Map<String, ShardRaft> shards = new ConcurrentHashMap<>();
     private final Object lifecycle = new Object();
     private final RateLimit callbackWarnings = new RateLimit();
 
@@ -78,7 +74,7 @@ public final class ClusterChannel implements AutoCloseable {
                 timeouts.unreachableAfterMillis() * 1_000_000L);
         this.views = new ViewTracker(context, links, listener);
         this.receiver = new FrameReceiver(config, listener, context, links, wires, monitor, rpc, sends);
-        this.tcp = new NodeTcp(receiver, config.diagnostics());
+        this.tcp = new NodeTcp(receiver);
     }
 
     /**
@@ -267,37 +263,7 @@ public final class ClusterChannel implements AutoCloseable {
         return link == null ? 0 : link.outbox.waitingBytes();
     }
 
-    /**
-     * Creates the fork channel of a shard replica with a {@link ShardRaft} in it. Closed with the channel, or by {@link
-     * ShardRaft#close}.
-     *
-     * @param groupName unique among this node's open shards
-     * @throws IllegalStateException if the channel is not open or the name is taken
-     */
-    public ShardRaft openShard(int groupId, String groupName, ShardPort port) {
-        synchronized (lifecycle) {
-            JChannel main = channel;
-            if (!started || closed || main == null) {
-                throw new IllegalStateException("the channel of " + nodeName() + " is not open");
-            }
-            if (shards.containsKey(groupName)) {
-                throw new IllegalStateException("the shard " + groupName + " is open already on " + nodeName());
-            }
-            ShardRaft raft = new ShardRaft(groupId, groupName, nodeName(), port, threads);
-            try {
-                ForkChannel fork = new ForkChannel(main, groupName, "elastickv", raft);
-                raft.attach(fork, () -> shards.remove(groupName));
-                fork.connect(groupName);
-            } catch (Exception e) {
-                raft.close();
-                throw new IllegalStateException("cannot open the fork channel of the shard " + groupName, e);
-            }
-            shards.put(groupName, raft);
-            return raft;
-        }
-    }
-
-    /** The main JGroups channel, for tests of this package; null before the start. */
+    /** The main JGroups channel; null before the start. */
     @Nullable
     JChannel jgroups() {
         return channel;
@@ -307,7 +273,7 @@ public final class ClusterChannel implements AutoCloseable {
         return tcp;
     }
 
-    /** Closes the forks, says goodbye, leaves the view and ends every call that waits. Idempotent. */
+    /** Says goodbye, leaves the view and ends every call that waits. Idempotent. */
     @Override
     public void close() {
         synchronized (lifecycle) {
@@ -318,9 +284,7 @@ public final class ClusterChannel implements AutoCloseable {
                 closed = true;
                 return;
             }
-            for (ShardRaft shard : List.copyOf(shards.values())) {
-                shard.close();
-            }
+
             seedLinks.stop();
             sayGoodbye();
             closed = true;

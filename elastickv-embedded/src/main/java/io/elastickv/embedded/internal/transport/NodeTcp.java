@@ -38,7 +38,7 @@ final class NodeTcp extends TCP {
     private static final int MAX_JGROUPS_MESSAGE_BYTES = 8 << 20;
 
     private final Listener listening;
-    private final boolean diagnostics;
+
     private final ThreadLocal<byte[]> readBuffers = ThreadLocal.withInitial(() -> new byte[16 << 10]);
 
     /** The other side of this protocol. */
@@ -61,14 +61,13 @@ final class NodeTcp extends TCP {
         void greeted(Socket socket, DataInputStream in) throws IOException;
     }
 
-    NodeTcp(Listener listener, boolean diagnostics) {
+    NodeTcp(Listener listener) {
         this.listening = listener;
-        this.diagnostics = diagnostics;
     }
 
     @Override
     public DiagnosticsHandler createDiagnosticsHandler() {
-        return super.createDiagnosticsHandler().setEnabled(diagnostics);
+        return super.createDiagnosticsHandler().setEnabled(false);
     }
 
     @Override

@@ -42,6 +42,7 @@ final class NodeConfigs {
                 LoadSpreading.WHEN_SATURATED,
                 NodeConfig.Driving.OFF,
                 null,
+                0,
                 LinkFilter.OPEN,
                 System::currentTimeMillis);
     }

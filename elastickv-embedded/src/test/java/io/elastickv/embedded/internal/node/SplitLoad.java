@@ -7,12 +7,13 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
-import io.elastickv.embedded.internal.command.ResultCodec;
+import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.core.Role;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -112,8 +113,7 @@ final class SplitLoad implements AutoCloseable {
             ShardHost owner = owner(nodes.get(), slot);
             if (owner != null) {
                 try {
-                    CommandResult result = ResultCodec.decode(
-                            owner.propose(CommandCodec.encode(envelope)).get(ATTEMPT_MILLIS, TimeUnit.MILLISECONDS));
+                    CommandResult result = propose(owner, envelope).get(ATTEMPT_MILLIS, TimeUnit.MILLISECONDS);
                     if (!(result instanceof CommandResult.WrongShard)) {
                         return result;
                     }
@@ -185,5 +185,27 @@ final class SplitLoad implements AutoCloseable {
                 throw new AssertionError(e);
             }
         }
+    }
+
+    private static CompletableFuture<CommandResult> propose(ShardHost owner, Envelope envelope) {
+        CompletableFuture<CommandResult> future = new CompletableFuture<>();
+        ProposalCallback callback = new ProposalCallback() {
+            @Override
+            public void applied(Object result) {
+                future.complete((CommandResult) result);
+            }
+
+            @Override
+            public void notProposed(Refusal reason, @Nullable String leaderHint) {
+                future.completeExceptionally(new IllegalStateException("not proposed: " + reason));
+            }
+
+            @Override
+            public void unknown() {
+                future.completeExceptionally(new IllegalStateException("the leadership was lost"));
+            }
+        };
+        owner.loop().execute(() -> owner.endpoint().write(CommandCodec.encode(envelope), callback));
+        return future;
     }
 }

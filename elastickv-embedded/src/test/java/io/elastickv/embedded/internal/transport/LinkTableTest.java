@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class LinkTableTest {
 
-    private final NodeTcp tcp = new NodeTcp(unused(NodeTcp.Listener.class), false);
+    private final NodeTcp tcp = new NodeTcp(unused(NodeTcp.Listener.class));
 
     private final LinkContext context = (LinkContext) Proxy.newProxyInstance(
             LinkContext.class.getClassLoader(),

@@ -1,0 +1,158 @@
+package io.elastickv.embedded.internal.transport;
+
+import java.lang.management.ManagementFactory;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Supplier;
+import javax.management.JMException;
+import javax.management.ObjectName;
+import org.jgroups.Address;
+import org.jgroups.JChannel;
+import org.jgroups.View;
+import org.jgroups.logging.LogFactory;
+import org.jgroups.stack.DiagnosticsHandler;
+import org.jgroups.util.DefaultSocketFactory;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Shows the replicas of a node in JMX and, on request, to JGroups' probe. Thread-safe. */
+public final class RaftDiagnostics implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RaftDiagnostics.class);
+    private static final String REQUEST = "jmx=RAFT";
+
+    private record Shown(ObjectName name, RaftMBean bean) {}
+
+    private final String node;
+    private final ClusterChannel channel;
+    private final Map<String, Shown> groups = new ConcurrentSkipListMap<>();
+    private @Nullable DiagnosticsHandler probe;
+    private boolean closed;
+
+    public RaftDiagnostics(String node, ClusterChannel channel) {
+        this.node = node;
+        this.channel = channel;
+    }
+
+    /**
+     * Shows a replica until the result is closed.
+     *
+     * @param status called by any thread; must not block
+     */
+    public synchronized AutoCloseable show(String group, Supplier<RaftStatus> status) {
+        RaftMBean bean = new RaftMBean(() -> {
+            RaftStatus now = status.get();
+            return new ShardRaft(node, now, addressOf(now.leader()));
+        });
+        try {
+            if (!closed) {
+                // With the address, as one JVM may have nodes of the same name in several clusters.
+                String address = ObjectName.quote(channel.localAddress().toString());
+                ObjectName name = new ObjectName(
+                        "io.elastickv:protocol=RAFT,node=" + node + ",address=" + address + ",group=" + group);
+                ManagementFactory.getPlatformMBeanServer().registerMBean(bean, name);
+                groups.put(group, new Shown(name, bean));
+            }
+        } catch (JMException | SecurityException e) {
+            LOG.warn("node {}: {} is not shown in JMX", node, group, e);
+        }
+        return () -> hide(group);
+    }
+
+    private synchronized void hide(String group) {
+        Shown shown = groups.remove(group);
+        try {
+            if (shown != null) {
+                ManagementFactory.getPlatformMBeanServer().unregisterMBean(shown.name);
+            }
+        } catch (JMException e) {
+            LOG.debug("node {}: {} was taken out of JMX by somebody else", node, group, e);
+        }
+    }
+
+    private @Nullable Address addressOf(@Nullable String name) {
+        JChannel main = channel.jgroups();
+        View view = main == null ? null : main.getView();
+        List<Address> members = view == null ? List.of() : view.getMembers();
+        return members.stream()
+                .filter(member -> ViewTracker.nameOf(member).equals(name))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /**
+     * Answers probe on a TCP port of the loopback interface. The channel's own handler stays off: it uses multicast, and lets anybody call any method of any protocol.
+     *
+     * @throws IllegalStateException if the port cannot be used
+     */
+    public synchronized void answerProbe(int port) {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        DiagnosticsHandler handler = new DiagnosticsHandler(
+                LogFactory.getLog(DiagnosticsHandler.class), new DefaultSocketFactory(), new NodeThreads(node));
+        handler.enableUdp(false)
+                .enableTcp(true)
+                .setBindAddress(loopback)
+                .setPort(port)
+                .setPortRange(0);
+        handler.registerProbeHandler(new Answers(loopback.getHostAddress() + ":" + port));
+        try {
+            probe = handler.start();
+        } catch (Exception e) {
+            throw new IllegalStateException(
+                    "probePort = " + port + ": cannot be used (" + e.getMessage() + "); choose another", e);
+        }
+    }
+
+    private final class Answers implements DiagnosticsHandler.ProbeHandler {
+        private final String address;
+
+        Answers(String address) {
+            this.address = address;
+        }
+
+        @Override
+        public Map<String, String> handleProbe(String... requests) {
+            Map<String, String> answer = new TreeMap<>();
+            for (String request : requests) {
+                if (request.equals("member-addrs")) {
+                    // Probe asks this first, and then sends the request to each address.
+                    answer.put(request, address);
+                } else if (request.equals(REQUEST) || request.startsWith(REQUEST + ".")) {
+                    String[] names = attributes(request);
+                    groups.forEach((group, shown) -> answer.put(
+                            "RAFT." + group, shown.bean.getAttributes(names).toString()));
+                } else {
+                    answer.put(request, "not known; ask for " + REQUEST);
+                }
+            }
+            return answer;
+        }
+
+        /** As in JGroups, the beginning of a name will do. */
+        private String[] attributes(String request) {
+            List<String> wanted = List.of(request.substring(Math.min(request.length(), REQUEST.length() + 1))
+                    .split(","));
+            return RaftMBean.NAMES.stream()
+                    .filter(name -> wanted.stream().anyMatch(name::startsWith))
+                    .toArray(String[]::new);
+        }
+
+        @Override
+        public String[] supportedKeys() {
+            return new String[] {REQUEST};
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        groups.keySet().forEach(this::hide);
+        if (probe != null) {
+            probe.stop();
+        }
+    }
+}
