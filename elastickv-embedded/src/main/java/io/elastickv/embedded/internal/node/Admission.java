@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.placement.ClusterLayout;
-import io.elastickv.embedded.internal.placement.Member;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
@@ -41,21 +40,14 @@ final class Admission {
     /**
      * Registers what it answers.
      *
-     * @param directory null if the node is storage-less
      */
-    Admission(
-            NodeConfig config,
-            @Nullable NodeDirectory directory,
-            ClusterChannel channel,
-            Membership membership,
-            Peers peers,
-            NodeThreads threads) {
-        this.config = config;
-        this.directory = directory;
-        this.channel = channel;
+    Admission(NodeContext context, Membership membership) {
+        this.config = context.config();
+        this.directory = context.directory();
+        this.channel = context.channel();
         this.membership = membership;
-        this.peers = peers;
-        this.threads = threads;
+        this.peers = context.peers();
+        this.threads = context.threads();
         this.greeting = new Greeting(this::hello, directory == null ? null : directory.layout(), membership);
         channel.rpc()
                 .register(
@@ -226,11 +218,6 @@ final class Admission {
             return addresses(known);
         }
         return config.join().isEmpty() ? config.seeds() : config.join();
-    }
-
-    /** Whether the cluster knows a member at this address, however it is written. */
-    static boolean isAt(Member member, PeerAddress address) {
-        return new PeerAddress(member.host(), member.port()).isSameAs(address);
     }
 
     private static List<PeerAddress> addresses(ClusterLayout layout) {

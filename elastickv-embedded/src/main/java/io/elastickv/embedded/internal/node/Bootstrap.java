@@ -43,29 +43,23 @@ final class Bootstrap {
      *
      * @param storage null if the node is storage-less
      * @param loopOf the loop that serves a group
-     * @param hosts the open replicas by group; others change it
      */
     Bootstrap(
-            NodeConfig config,
+            NodeContext context,
             @Nullable NodeStorage storage,
-            ClusterChannel channel,
-            Router router,
             IntFunction<EventLoop> loopOf,
-            Map<Integer, ShardHost> hosts,
-            Peers peers,
             Membership membership,
-            NodePlacement placement,
-            NodeThreads threads) {
-        this.config = config;
+            NodePlacement placement) {
+        this.config = context.config();
         this.storage = storage;
-        this.channel = channel;
-        this.router = router;
+        this.channel = context.channel();
+        this.router = context.router();
         this.loopOf = loopOf;
-        this.hosts = hosts;
-        this.peers = peers;
+        this.hosts = context.hosts();
+        this.peers = context.peers();
         this.membership = membership;
         this.placement = placement;
-        this.threads = threads;
+        this.threads = context.threads();
     }
 
     /**

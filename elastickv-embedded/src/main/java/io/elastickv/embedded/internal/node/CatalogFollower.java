@@ -49,22 +49,14 @@ final class CatalogFollower implements CatalogMirror.Listener {
      *
      * @param released told once the node, which stores data, is a member no more, and whether it was let go after a drain
      */
-    CatalogFollower(
-            String self,
-            Membership membership,
-            Router router,
-            ClusterChannel channel,
-            Peers peers,
-            Map<Integer, ShardHost> hosts,
-            EventDispatcher events,
-            Consumer<Boolean> released) {
+    CatalogFollower(NodeContext context, String self, Membership membership, Consumer<Boolean> released) {
         this.self = self;
         this.membership = membership;
-        this.router = router;
-        this.channel = channel;
-        this.peers = peers;
-        this.hosts = hosts;
-        this.events = events;
+        this.router = context.router();
+        this.channel = context.channel();
+        this.peers = context.peers();
+        this.hosts = context.hosts();
+        this.events = context.events();
         this.released = released;
     }
 

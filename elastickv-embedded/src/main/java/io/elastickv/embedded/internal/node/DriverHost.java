@@ -18,7 +18,6 @@ import io.elastickv.embedded.internal.placement.Sight;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 import io.elastickv.embedded.internal.placement.plan.Plan;
 import io.elastickv.embedded.internal.raft.core.Role;
-import io.elastickv.embedded.internal.transport.NodeRpc;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,28 +60,26 @@ final class DriverHost implements AutoCloseable {
     /**
      * Does nothing yet.
      *
-     * @param config says whether the placement is driven at all; requests are answered in any case
      * @param clock in milliseconds since 1970
      * @param sight what the driver sees
      * @param scaling decides about nodes; null if nobody does
      * @param tellOthers tells the other nodes that there is a later revision
      */
     DriverHost(
-            NodeConfig config,
+            NodeContext context,
             SteadyClock clock,
-            Map<Integer, ShardHost> hosts,
             PlacementDriver driver,
             Sight sight,
             @Nullable ScalingRunner scaling,
             CatalogMirror mirror,
             Reports reports,
-            NodeRpc rpc,
             ScheduledExecutorService thread,
             Runnable tellOthers) {
+        NodeConfig config = context.config();
         this.self = config.name();
         this.drives = config.driving().on();
         this.clock = clock;
-        this.hosts = hosts;
+        this.hosts = context.hosts();
         this.driver = driver;
         this.sight = sight;
         this.scaling = scaling;
@@ -90,7 +87,7 @@ final class DriverHost implements AutoCloseable {
         this.reports = reports;
         this.thread = thread;
         this.tellOthers = tellOthers;
-        rpc.register(AdminProtocol.METHOD_ADMIN, (from, payload, responder) -> {
+        context.channel().rpc().register(AdminProtocol.METHOD_ADMIN, (from, payload, responder) -> {
             CompletableFuture<Void> unused = answer(AdminProtocol.Request.decode(payload))
                     .thenAccept(answer -> responder.reply(AdminProtocol.encode(answer)));
         });

@@ -92,21 +92,15 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
         this.loops = new NodeLoops(config, log, clock, channel, callbacks.completing());
         this.leaders = new LeaderTracker(
                 config.name(), router, peers, shards, events, this::membersCommitted, this::tellStatusSoon);
+        NodeContext context =
+                new NodeContext(config, directory, channel, router, peers, shards, threads, events, version);
         ShardMembers members = new ShardMembers();
-        this.storage = log == null || directory == null
-                ? null
-                : new NodeStorage(
-                        config, directory, log, channel, router, loops::of, shards, members, peers, leaders, threads);
+        this.storage =
+                log == null || directory == null ? null : new NodeStorage(context, log, loops::of, members, leaders);
         this.membership = new Membership(
-                config,
-                directory,
+                context,
                 storage == null ? null : storage.replicas(),
                 members,
-                shards,
-                peers,
-                router,
-                channel.rpc(),
-                threads,
                 lifecycle::isOpen,
                 this::tellStatus,
                 this::refuse);
@@ -130,51 +124,34 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
                 SlotMoves.Sizes.DEFAULTS,
                 version);
         this.departure = new Departure(peers, groups, channel.rpc(), control);
-        this.admission = new Admission(config, directory, channel, membership, peers, threads);
+        this.admission = new Admission(context, membership);
         this.placement = new NodePlacement(
-                config,
+                context,
                 steady,
-                directory,
-                channel,
-                router,
-                shards,
                 log == null ? () -> Double.NaN : Utilization.of(loops, log, channel),
-                peers,
                 membership,
                 control,
-                version,
-                events,
-                threads,
                 callbacks.executor(),
                 this::tellStatus,
                 admission::comeBack);
         this.gossip = new Gossip(
-                config,
+                context,
                 directory == null ? "" : directory.nodeId(),
-                channel,
-                peers,
                 clock,
                 membership,
-                shards,
-                router,
                 placement.catalog(),
                 leaders::announce);
-        this.bootstrap = new Bootstrap(
-                config, storage, channel, router, loops::of, shards, peers, membership, placement, threads);
+        this.bootstrap = new Bootstrap(context, storage, loops::of, membership, placement);
         this.otherClusters = directory == null
                 ? null
                 : new OtherClusters(config, directory, () -> store.blocking().size(), this::refuse);
         this.view = new LocalClusterView(
-                config,
+                context,
                 membership,
-                peers,
                 gossip,
-                router,
-                shards,
                 placement.view(),
                 control,
                 new ReadinessCheck(config.name(), placement.catalog()::state, router, control),
-                events,
                 lifecycle::failure,
                 this::tellStatusSoon);
         if (log != null) {

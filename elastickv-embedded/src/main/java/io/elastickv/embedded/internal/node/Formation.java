@@ -255,8 +255,7 @@ final class Formation {
         }
         ClusterLayout layout = hello.layout();
         Member known = layout == null ? null : layout.member(self.name()).orElse(layout.initialMember(self.name()));
-        boolean remembers =
-                layout != null && !left.test(layout) && known != null && Admission.isAt(known, self.address());
+        boolean remembers = layout != null && !left.test(layout) && known != null && known.isAt(self.address());
         if (layout != null && remembers) {
             adopt(caller, hello, layout);
         }
@@ -287,7 +286,7 @@ final class Formation {
                             + ": a node that is no initial member joins it, with join(" + from.address()
                             + ") instead of seeds. If " + from.name()
                             + " is wrong there, start it with the same seeds as this node and an empty directory");
-        } else if (!Admission.isAt(member, self.address())) {
+        } else if (!member.isAt(self.address())) {
             finish(() -> refused.accept("address = " + self.address() + ": the cluster knows node " + self.name()
                     + " at " + member.address() + ", and the address of a member cannot be changed yet"));
         } else if (self.nodeId().equals(layout.nodeIdOf(self.name()))) {

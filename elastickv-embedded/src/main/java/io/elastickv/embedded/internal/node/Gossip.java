@@ -31,18 +31,6 @@ final class Gossip {
         void leaderChanged(int shard, long term, @Nullable String leader);
     }
 
-    /** Told of what has to be kept or acted on. */
-    interface News {
-        /** Another node knows these directories that followed lost ones; not necessarily news. */
-        void successions(List<Succession> successions);
-
-        /** The members of a shard's group have changed. */
-        void membersChanged(int shard);
-
-        /** The node has a replica of the shard and knows nobody who leads it; not necessarily news. */
-        void leaderless(String node, int shard);
-    }
-
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
     private static final byte[] NOTHING = {};
 
@@ -57,7 +45,7 @@ final class Gossip {
     private final Router router;
     private final CatalogMirror catalog;
     private final LeaderListener listener;
-    private final News news;
+    private final Membership membership;
     private final Map<String, String> attributes = new ConcurrentHashMap<>();
 
     /**
@@ -66,26 +54,22 @@ final class Gossip {
      * @param clock told what the other members' clocks say, and says what they are told
      */
     Gossip(
-            NodeConfig config,
+            NodeContext context,
             String nodeId,
-            ClusterChannel channel,
-            Peers peers,
             MajorityClock clock,
             Membership membership,
-            Map<Integer, ShardHost> shards,
-            Router router,
             CatalogMirror catalog,
             LeaderListener listener) {
-        this.config = config;
+        this.config = context.config();
         this.nodeId = nodeId;
-        this.channel = channel;
-        this.peers = peers;
+        this.channel = context.channel();
+        this.peers = context.peers();
         this.clock = clock;
         this.identities = membership.identities();
         this.members = membership.members();
-        this.news = membership;
-        this.shards = shards;
-        this.router = router;
+        this.membership = membership;
+        this.shards = context.hosts();
+        this.router = context.router();
         this.catalog = catalog;
         this.listener = listener;
         channel.rpc().register(ControlProtocol.METHOD_STATUS, (from, payload, responder) -> {
@@ -160,7 +144,7 @@ final class Gossip {
     /** Takes what {@code from} told. */
     private void heard(String from, NodeStatus status) {
         if (!status.successions().equals(successions())) {
-            news.successions(status.successions());
+            membership.successions(status.successions());
         }
         if (identities.isReplaced(from, status.nodeId())) {
             return; // it is being told so
@@ -176,11 +160,11 @@ final class Gossip {
         status.shards().forEach((id, shard) -> {
             Configuration configuration = shard.configuration();
             if (configuration != null && members.learn(id, configuration)) {
-                news.membersChanged(id);
+                membership.membersChanged(id);
             }
             ShardRoute route = router.route(id);
             if (!shard.leads()) {
-                news.leaderless(from, id);
+                membership.leaderless(from, id);
                 if (route != null
                         && from.equals(route.leader())
                         && shard.term() >= route.term()

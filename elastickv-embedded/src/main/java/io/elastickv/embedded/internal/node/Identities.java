@@ -141,7 +141,7 @@ final class Identities {
             return false;
         }
         Member member = known.member(hello.name()).orElse(null);
-        if (member == null || known.knows(hello.name(), hello.nodeId()) || !Admission.isAt(member, hello.address())) {
+        if (member == null || known.knows(hello.name(), hello.nodeId()) || !member.isAt(hello.address())) {
             return false;
         }
         if (heardOfFormer) {

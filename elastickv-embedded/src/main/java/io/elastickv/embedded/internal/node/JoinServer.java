@@ -54,7 +54,7 @@ final class JoinServer {
             return Answer.done(known.toText());
         }
         Member member = known.member(join.name()).orElse(null);
-        if (member != null && !Admission.isAt(member, join.address())) {
+        if (member != null && !member.isAt(join.address())) {
             return Answer.refused("there is a member named " + join.name() + " at " + member.address()
                     + ": give this node another name, or drain that one first");
         }

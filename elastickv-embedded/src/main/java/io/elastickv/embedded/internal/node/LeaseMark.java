@@ -18,6 +18,12 @@ final class LeaseMark {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseMark.class);
 
+    /**
+     * For how long a node may be bound by what it has promised before a restart, whatever its settings were then. A later version
+     * must not promise anything for longer before all nodes know.
+     */
+    static final long LONGEST_LEASE_NANOS = 300_000_000L;
+
     private LeaseMark() {}
 
     /**

@@ -51,33 +51,28 @@ final class LocalClusterView implements ClusterView {
     /**
      * Makes it.
      *
-     * @param hosts the open replicas of this node by group; others change it
      * @param failure why the node has stopped serving; null if it has not
      * @param tellOthers has the other nodes told soon what is new here
      */
     LocalClusterView(
-            NodeConfig config,
+            NodeContext context,
             Membership membership,
-            Peers peers,
             Gossip gossip,
-            Router router,
-            Map<Integer, ShardHost> hosts,
             PlacementView placement,
             ControlProtocol control,
             ReadinessCheck readiness,
-            EventDispatcher events,
             Supplier<@Nullable String> failure,
             Runnable tellOthers) {
-        this.config = config;
+        this.config = context.config();
         this.membership = membership;
-        this.peers = peers;
+        this.peers = context.peers();
         this.gossip = gossip;
-        this.router = router;
-        this.hosts = hosts;
+        this.router = context.router();
+        this.hosts = context.hosts();
         this.placement = placement;
         this.control = control;
         this.readiness = readiness;
-        this.events = events;
+        this.events = context.events();
         this.failure = failure;
         this.tellOthers = tellOthers;
         this.majorities = new LostMajorities(config.name(), membership, peers, control, tellOthers);

@@ -19,7 +19,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +40,15 @@ final class LocalReplicas {
     /** A leader that has had a replica made adds it at once, and asks for it again if it could not. */
     private static final long FORGOTTEN_NANOS = 10_000_000_000L;
 
+    /**
+     * Where work runs that may block.
+     *
+     * @param freeing runs what may wait for readers
+     * @param opening reads the states of replicas from the disk, which may take minutes
+     * @param births makes replicas of what is split off: one at a time, and for nothing else, as callers wait for it
+     */
+    record Workers(Executor freeing, Executor opening, Executor births) {}
+
     private final String self;
     private final ReplicaRegister register;
     private final NodeLog log;
@@ -59,42 +67,38 @@ final class LocalReplicas {
     /**
      * Nothing is open yet.
      *
-     * @param hosts the open replicas by shard; changed here only
      * @param requireCheckpoint has a checkpoint of a shard made soon, unless that is going on
-     * @param freeing runs what may wait for readers
-     * @param opening reads the states of replicas from the disk, which may take minutes
-     * @param births makes replicas of what is split off: one at a time, and for nothing else, as callers wait for it
-     * @param reachable the other nodes that are reachable now
      * @param nanos a monotonic clock
      */
     LocalReplicas(
-            String self,
-            ReplicaRegister.Keeper directory,
+            RunningReplicas running,
+            ReplicaRecords directory,
             NodeLog log,
-            Map<Integer, ShardHost> hosts,
-            ShardMembers members,
-            RunningReplicas.Serving router,
             ShardFactory factory,
             IntConsumer requireCheckpoint,
             SplitOffs splitOffs,
-            RunningReplicas.Face face,
-            Executor freeing,
-            Executor opening,
-            Executor births,
-            Supplier<List<String>> reachable,
+            Workers workers,
             LongSupplier nanos) {
-        this.self = self;
+        this.self = running.self();
         this.register = new ReplicaRegister(self, directory, log);
         this.log = log;
-        this.hosts = hosts;
-        this.members = members;
+        this.hosts = running.hosts();
+        this.members = running.members();
         this.factory = factory;
         this.splitOffs = splitOffs;
-        this.removal = new ReplicaRemoval(self, log, factory, freeing);
-        this.revival = new ReplicaRevival(self, log, factory::deleteCheckpoints, opening, nanos);
-        this.running = new RunningReplicas(self, hosts, members, router, face, reachable, nanos);
+        this.removal = new ReplicaRemoval(self, log, factory, workers.freeing());
+        this.revival = new ReplicaRevival(self, log, factory::deleteCheckpoints, workers.opening(), nanos);
+        this.running = running;
         this.births = new ReplicaBirths(
-                self, register, hosts, running, factory, splitOffs, requireCheckpoint, births, this::openAnew);
+                self,
+                register,
+                hosts,
+                running,
+                factory,
+                splitOffs,
+                requireCheckpoint,
+                workers.births(),
+                this::openAnew);
     }
 
     /**

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * What a node knows and does about who is a member of what: which data directories stand for the cluster's members, which
  * replicas the groups have, those of them that are here, and the changes of groups that it leads. Thread-safe.
  */
-final class Membership implements Gossip.News, Greeting.Members {
+final class Membership implements Greeting.Members {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
@@ -49,31 +49,27 @@ final class Membership implements Gossip.News, Greeting.Members {
     /**
      * Makes it.
      *
-     * @param directory null if the node is storage-less; likewise {@code replicas}
      * @param open whether the node takes part
      * @param tellOthers tells the other nodes what is new
      * @param refused told why the node may take part no more
      */
     Membership(
-            NodeConfig config,
-            @Nullable NodeDirectory directory,
+            NodeContext context,
             @Nullable LocalReplicas replicas,
             ShardMembers members,
-            Map<Integer, ShardHost> shards,
-            Peers peers,
-            Router router,
-            NodeRpc rpc,
-            NodeThreads threads,
             BooleanSupplier open,
             Runnable tellOthers,
             Consumer<String> refused) {
+        NodeConfig config = context.config();
+        Map<Integer, ShardHost> shards = context.hosts();
+        NodeRpc rpc = context.channel().rpc();
         this.self = config.name();
-        this.directory = directory;
+        this.directory = context.directory();
         this.replicas = replicas;
         this.members = members;
-        this.peers = peers;
-        this.router = router;
-        this.threads = threads;
+        this.peers = context.peers();
+        this.router = context.router();
+        this.threads = context.threads();
         this.open = open;
         this.tellOthers = tellOthers;
         this.identities = new Identities(
@@ -164,8 +160,8 @@ final class Membership implements Gossip.News, Greeting.Members {
         });
     }
 
-    @Override
-    public void successions(List<Succession> successions) {
+    /** Another node knows these directories that followed lost ones; not necessarily news. */
+    void successions(List<Succession> successions) {
         threads.control(() -> {
             if (identities.heard(successions)) {
                 tellOthers.run();
@@ -183,15 +179,15 @@ final class Membership implements Gossip.News, Greeting.Members {
         return identities.roster(roster);
     }
 
-    @Override
-    public void membersChanged(int shard) {
+    /** The members of a shard's group have changed. */
+    void membersChanged(int shard) {
         if (replicas != null) {
             replicas.refresh(shard);
         }
     }
 
-    @Override
-    public void leaderless(String node, int shard) {
+    /** The node has a replica of the shard and knows nobody who leads it; not necessarily news. */
+    void leaderless(String node, int shard) {
         gone.leaderless(node, shard);
         changes.leaderless(node, shard);
     }

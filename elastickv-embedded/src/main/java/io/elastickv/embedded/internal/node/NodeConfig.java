@@ -123,4 +123,9 @@ public record NodeConfig(
     public boolean storageless() {
         return dataDirectory == null;
     }
+
+    /** {@link #storage} as the storage calls it. */
+    io.elastickv.embedded.internal.storage.StorageEngine engine() {
+        return io.elastickv.embedded.internal.storage.StorageEngine.valueOf(storage.name());
+    }
 }

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * {@code wal/} and checkpoints in {@code checkpoints/}. Files are replaced atomically and durably; what they say of the
  * identities of node and cluster must agree. Thread-safe, but for two writers of one file.
  */
-final class NodeDirectory implements AutoCloseable, ReplicaRegister.Keeper {
+final class NodeDirectory implements AutoCloseable, ReplicaRecords {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
     private static final String IDENTITY = "node";

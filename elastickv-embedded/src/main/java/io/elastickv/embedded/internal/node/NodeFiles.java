@@ -2,9 +2,11 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.placement.Member;
+import io.elastickv.embedded.internal.raft.log.Durability;
 import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.storage.StorageException;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,10 +34,14 @@ record NodeFiles(
         if (config.dataDirectory() == null) {
             return new NodeFiles(null, null);
         }
-        ShardHosts.checkStorage(config.storage());
+        try {
+            config.engine().checkStart();
+        } catch (StorageException e) {
+            throw new IllegalStateException(e.getMessage(), e);
+        }
         NodeDirectory directory = NodeDirectory.open(config.dataDirectory(), config.name());
         try {
-            LeaseMark.settle(directory.path(), directory.files(), config.leaseReads(), ShardHosts.LONGEST_LEASE_NANOS);
+            LeaseMark.settle(directory.path(), directory.files(), config.leaseReads(), LeaseMark.LONGEST_LEASE_NANOS);
             ClusterLayout layout = directory.layout();
             if (layout != null) {
                 checkAddress(config, layout);
@@ -45,7 +51,8 @@ record NodeFiles(
                     directory,
                     NodeLog.open(NodeLogOptions.of(directory.wal(), config.name())
                             .withFiles(directory.files())
-                            .withDurability(ShardHosts.durability(config.durability()))
+                            .withDurability(
+                                    Durability.valueOf(config.durability().name()))
                             .withSegmentBytes(config.segmentBytes())));
         } catch (LogException e) {
             closeQuietly(directory);
@@ -60,7 +67,7 @@ record NodeFiles(
     private static void checkAddress(NodeConfig config, ClusterLayout layout) {
         Member self = layout.member(config.name()).orElseThrow();
         boolean alone = layout.members().size() == 1;
-        if (!alone && !Admission.isAt(self, config.address())) {
+        if (!alone && !self.isAt(config.address())) {
             throw new IllegalStateException("address = " + config.address() + ": the cluster knows node " + self.name()
                     + " at " + self.address() + ", and the address of a member cannot be changed yet");
         }

@@ -3,11 +3,18 @@ package io.elastickv.embedded.internal.node;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.GroupListener;
+import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.core.LeaseTimes;
+import io.elastickv.embedded.internal.raft.core.RaftConfig;
+import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import java.nio.file.Path;
+import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -28,6 +35,8 @@ record NodeParts(
         NodeCheckpoints checkpoints)
         implements ReplicaParts {
 
+    private static final long LEAST_CACHE_BYTES = 64L << 10;
+
     @Override
     public NodeFiles files() {
         return directory.files();
@@ -45,7 +54,7 @@ record NodeParts(
 
     @Override
     public ShardStateMachine machine(ShardBirth birth) {
-        return ShardHosts.stateMachine(config, birth);
+        return birth.newMachine(config.engine());
     }
 
     @Override
@@ -60,18 +69,56 @@ record NodeParts(
             ShardStateMachine machine,
             ShardCheckpoints own,
             ShardRecovery.Recovered recovered) {
-        return ShardHosts.assemble(
-                config,
-                request,
-                replicasHere,
-                loopOf.apply(request.birth().shard()),
-                log,
-                channel,
-                listener,
-                threads.readers(),
+        ShardBirth birth = request.birth();
+        int id = birth.shard();
+        GroupFrames frames = new GroupFrames(request.memberId());
+        RaftCore core = new RaftCore(
+                raftConfig(request.memberId(), birth, replicasHere),
+                recovered.restored(),
+                System.nanoTime(),
+                config.wallMillis().getAsLong(),
+                new SplittableRandom());
+        ReplicaGroup group = new ReplicaGroup(
+                loopOf.apply(id),
+                core,
+                log.group(id),
+                (peer, groupId, message) ->
+                        channel.sendGroup(frames.nodeOf(peer), groupId, frames.frame(peer, message)),
                 machine,
                 own,
-                recovered);
+                listener,
+                birth.preferredLeader(),
+                recovered.start());
+        if (config.leaseReads()) {
+            group.useLeases(System::nanoTime);
+        }
+        return new ShardHost(
+                request, frames, group, machine, own, new ShardEndpoint(group, machine, threads.readers()));
+    }
+
+    private RaftConfig raftConfig(String memberId, ShardBirth birth, int replicasHere) {
+        RaftConfig defaults = RaftConfig.of(memberId);
+        long electionNanos = config.electionTimeout().toNanos();
+        long heartbeatNanos = Math.max(10_000_000L, electionNanos / 10);
+        // Heartbeats renew it, even if one is lost; and nobody waits for long after a crash.
+        LeaseTimes leases = config.leaseReads()
+                ? new LeaseTimes(
+                        Math.min(3 * heartbeatNanos, LeaseMark.LONGEST_LEASE_NANOS), LeaseMark.LONGEST_LEASE_NANOS)
+                : LeaseTimes.NONE;
+        return new RaftConfig(
+                defaults.self(),
+                electionNanos,
+                heartbeatNanos,
+                defaults.maxEntriesPerAppend(),
+                defaults.maxBytesPerAppend(),
+                defaults.maxInFlightAppends(),
+                MemoryLimits.HERE.inFlightBytes(),
+                defaults.maxUncommittedEntries(),
+                MemoryLimits.HERE.uncommittedBytes(),
+                // Followers further behind are sent what the log has.
+                Math.max(LEAST_CACHE_BYTES, MemoryLimits.HERE.cachedBytes() / replicasHere),
+                birth.preferredLeader().equals(config.name()) ? memberId : null,
+                leases);
     }
 
     @Override

@@ -42,34 +42,29 @@ final class NodePlacement implements AutoCloseable {
      * Registers what it answers; nothing runs yet.
      *
      * @param clock by which the placement goes
-     * @param directory null if the node is storage-less
      * @param control what is asked of the leaders of shards
-     * @param version follows the catalog from now on
      * @param callbacks calls the application's scaling policy and its provisioner
      * @param tellOthers tells the other nodes which revision of the catalog is known here
      * @param comeBack called once the cluster has given the node up, which is here
      */
     NodePlacement(
-            NodeConfig config,
+            NodeContext context,
             SteadyClock clock,
-            @Nullable NodeDirectory directory,
-            ClusterChannel channel,
-            Router router,
-            Map<Integer, ShardHost> shards,
             DoubleSupplier utilization,
-            Peers peers,
             Membership membership,
             ControlProtocol control,
-            ClusterVersion version,
-            EventDispatcher events,
-            NodeThreads threads,
             Executor callbacks,
             Runnable tellOthers,
             Runnable comeBack) {
+        NodeConfig config = context.config();
+        ClusterChannel channel = context.channel();
+        Router router = context.router();
+        ClusterVersion version = context.version();
+        NodeThreads threads = context.threads();
         this.comeBack = comeBack;
         this.self = config.name();
-        this.directory = directory;
-        this.shards = shards;
+        this.directory = context.directory();
+        this.shards = context.hosts();
         LoadReporter reporter = directory == null
                 ? null
                 : new LoadReporter(
@@ -82,8 +77,8 @@ final class NodePlacement implements AutoCloseable {
                 router.membersUpdated();
             }
         });
-        this.follower = new CatalogFollower(self, membership, router, channel, peers, shards, events, this::released);
-        ClusterSight sight = new ClusterSight(config, membership, router, peers, reports);
+        this.follower = new CatalogFollower(context, self, membership, this::released);
+        ClusterSight sight = new ClusterSight(config, membership, router, context.peers(), reports);
         PlacementDriver decisions = new PlacementDriver(
                 config.driving().store().apply(new GroupCatalogStore(GroupCatalogStore.by(router), Waiting.REAL)),
                 sight,
@@ -94,9 +89,8 @@ final class NodePlacement implements AutoCloseable {
                 threads.acting());
         NodeConfig.Scaling scaling = config.scaling();
         this.driver = new DriverHost(
-                config,
+                context,
                 clock,
-                shards,
                 decisions,
                 sight,
                 scaling == null
@@ -104,7 +98,6 @@ final class NodePlacement implements AutoCloseable {
                         : new ScalingRunner(scaling.policy(), scaling.provisioner(), callbacks, config.graceMillis()),
                 catalog,
                 reports,
-                channel.rpc(),
                 threads.placement(),
                 () -> threads.control(tellOthers));
         AdminClient admin = new AdminClient(self, router, channel.rpc(), driver::answer);

@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.RaftDiagnostics;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -40,28 +41,23 @@ final class NodeStorage implements AutoCloseable {
     /**
      * No replica is open yet.
      *
-     * @param directory closed with this, like {@code log}
      * @param loopOf the loop that serves a group
-     * @param hosts the open replicas by group; changed here only
      * @param leaders told what the groups of the replicas say
      */
     NodeStorage(
-            NodeConfig config,
-            NodeDirectory directory,
+            NodeContext context,
             NodeLog log,
-            ClusterChannel channel,
-            Router router,
             IntFunction<EventLoop> loopOf,
-            Map<Integer, ShardHost> hosts,
             ShardMembers members,
-            Peers peers,
-            LeaderTracker leaders,
-            NodeThreads threads) {
+            LeaderTracker leaders) {
+        NodeConfig config = context.config();
+        ClusterChannel channel = context.channel();
+        Router router = context.router();
         this.self = config.name();
-        this.directory = directory;
+        this.directory = Objects.requireNonNull(context.directory());
         this.log = log;
-        this.hosts = hosts;
-        this.threads = threads;
+        this.hosts = context.hosts();
+        this.threads = context.threads();
         this.diagnostics = new RaftDiagnostics(self, channel);
         this.splitOffs = new SplitOffs();
         splitOffs.onSplit(new SplitListener() {
@@ -77,12 +73,16 @@ final class NodeStorage implements AutoCloseable {
         });
         this.checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
         this.replicas = new LocalReplicas(
-                self,
+                new RunningReplicas(
+                        self,
+                        hosts,
+                        members,
+                        RunningReplicas.by(router, leaders::replicaGone),
+                        this::show,
+                        context.peers()::others,
+                        System::nanoTime),
                 directory,
                 log,
-                hosts,
-                members,
-                RunningReplicas.by(router, leaders::replicaGone),
                 new ShardFactory(
                         self,
                         log,
@@ -90,11 +90,7 @@ final class NodeStorage implements AutoCloseable {
                         splitOffs),
                 checkpoints::require,
                 splitOffs,
-                this::show,
-                threads.readers(),
-                threads.background(),
-                threads.births(),
-                peers::others,
+                new LocalReplicas.Workers(threads.readers(), threads.background(), threads.births()),
                 System::nanoTime);
     }
 

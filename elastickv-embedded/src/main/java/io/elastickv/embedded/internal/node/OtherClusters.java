@@ -88,7 +88,7 @@ final class OtherClusters {
                 && founder.nodeId().equals(self.nodeId())
                 && member != null
                 && !own.clusterIdText().equals(other.clusterIdText())
-                && Admission.isAt(member, self.address())
+                && member.isAt(self.address())
                 && !other.knows(self.name(), self.nodeId());
     }
 
@@ -156,7 +156,7 @@ final class OtherClusters {
                         NodeStatus.NO_CLOCK)
                 .encode();
         List<CompletableFuture<NodeStatus>> answers = other.members().stream()
-                .filter(member -> !Admission.isAt(member, self.address()))
+                .filter(member -> !member.isAt(self.address()))
                 .map(member -> call(
                         channel,
                         PeerAddress.parse(member.address()),

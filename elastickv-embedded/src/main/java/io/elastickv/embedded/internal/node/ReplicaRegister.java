@@ -5,8 +5,6 @@ import io.elastickv.embedded.internal.placement.ReplicaKey;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -23,33 +21,8 @@ final class ReplicaRegister {
     /** No key has such a version. */
     static final long FOR_GOOD = 999_999_999_999_999_999L;
 
-    /** Keeps what a node's directory holds, durably: {@link NodeDirectory} does. */
-    interface Keeper {
-
-        /** The identity of the directory. */
-        String nodeId();
-
-        /** Where it is. */
-        Path path();
-
-        /**
-         * The replicas that it holds, as part of {@code layout}; null if it never held any of that cluster.
-         *
-         * @throws IllegalStateException if the file is damaged, or of another directory or cluster
-         */
-        @Nullable
-        HeldReplicas replicas(ClusterLayout layout);
-
-        /**
-         * Keeps them.
-         *
-         * @throws UncheckedIOException if they cannot be written; then the former ones may be kept, or these
-         */
-        void saveReplicas(HeldReplicas replicas);
-    }
-
     private final String self;
-    private final Keeper directory;
+    private final ReplicaRecords directory;
     private final NodeLog log;
     /** The shards that the cluster was formed with. */
     private final Map<Integer, ShardBirth> formed = new HashMap<>();
@@ -59,7 +32,7 @@ final class ReplicaRegister {
     private boolean unsaved;
 
     /** Nothing is known yet. */
-    ReplicaRegister(String self, Keeper directory, NodeLog log) {
+    ReplicaRegister(String self, ReplicaRecords directory, NodeLog log) {
         this.self = self;
         this.directory = directory;
         this.log = log;

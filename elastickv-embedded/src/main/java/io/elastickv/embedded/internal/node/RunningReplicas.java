@@ -98,6 +98,18 @@ final class RunningReplicas {
         };
     }
 
+    String self() {
+        return self;
+    }
+
+    Map<Integer, ShardHost> hosts() {
+        return hosts;
+    }
+
+    ShardMembers members() {
+        return members;
+    }
+
     /** It was made at the node's start, and will be started. */
     void recovered(ShardHost host) {
         recovered.add(host.group().groupId());

@@ -4,10 +4,15 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
+import io.elastickv.embedded.internal.placement.Member;
+import io.elastickv.embedded.internal.placement.ReplicaKey;
 import io.elastickv.embedded.internal.placement.ShardPlacement;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.storage.StorageEngine;
+import io.elastickv.embedded.internal.storage.StorageOptions;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -39,8 +44,7 @@ record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slots, Conf
 
     /** That of a shard that the cluster was formed with. */
     static ShardBirth formed(ClusterLayout layout, ShardPlacement placement) {
-        return new ShardBirth(
-                placement.id(), NONE, placement.epoch(), placement.slots(), ShardMembers.initial(layout, placement));
+        return new ShardBirth(placement.id(), NONE, placement.epoch(), placement.slots(), initial(layout, placement));
     }
 
     /** That of the shard that {@code split} makes of {@code slots} of {@code parent}. */
@@ -65,7 +69,7 @@ record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slots, Conf
 
     /** The nodes that its voters were on. */
     List<String> nodes() {
-        return ShardMembers.nodes(members);
+        return members.voters().stream().map(MemberId::node).distinct().toList();
     }
 
     /** As text. */
@@ -99,5 +103,24 @@ record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slots, Conf
         } catch (MalformedMessageException e) {
             throw new IllegalArgumentException("the birth of shard " + shard + ": " + e.getMessage(), e);
         }
+    }
+
+    /** The members that {@code placement} was formed with. */
+    static Configuration initial(ClusterLayout layout, ShardPlacement placement) {
+        List<String> voters = new ArrayList<>();
+        for (String node : placement.replicas()) {
+            for (Member member : layout.initialMembers()) {
+                if (member.name().equals(node)) {
+                    voters.add(MemberId.of(
+                            node, ReplicaKey.initial(member.nodeId()).text()));
+                }
+            }
+        }
+        return Configuration.of(voters);
+    }
+
+    /** A state machine as of the beginning of the shard's log. */
+    ShardStateMachine newMachine(StorageEngine engine) {
+        return ShardStateMachine.create(shard, epoch, SlotRanges.of(slots), engine, StorageOptions.DEFAULTS);
     }
 }

@@ -1,13 +1,11 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.placement.ClusterLayout;
-import io.elastickv.embedded.internal.placement.Member;
 import io.elastickv.embedded.internal.placement.ReplicaKey;
 import io.elastickv.embedded.internal.placement.ShardPlacement;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,20 +27,6 @@ final class ShardMembers {
 
     private volatile IntFunction<@Nullable ShardRoute> routes = group -> null;
 
-    /** The members that {@code placement} was formed with. */
-    static Configuration initial(ClusterLayout layout, ShardPlacement placement) {
-        List<String> voters = new ArrayList<>();
-        for (String node : placement.replicas()) {
-            for (Member member : layout.initialMembers()) {
-                if (member.name().equals(node)) {
-                    voters.add(MemberId.of(
-                            node, ReplicaKey.initial(member.nodeId()).text()));
-                }
-            }
-        }
-        return Configuration.of(voters);
-    }
-
     /** The nodes of the voters, each once. */
     static List<String> nodes(Configuration configuration) {
         return configuration.voters().stream().map(MemberId::node).distinct().toList();
@@ -57,7 +41,7 @@ final class ShardMembers {
     void open(ClusterLayout layout, IntFunction<@Nullable ShardRoute> byGroup) {
         for (ShardPlacement placement : layout.groups()) {
             formed.add(placement.id());
-            known.merge(placement.id(), initial(layout, placement), ShardMembers::later);
+            known.merge(placement.id(), ShardBirth.initial(layout, placement), ShardMembers::later);
         }
         routes = byGroup;
         known.forEach(this::tellRoute);

@@ -68,7 +68,7 @@ final class SplitRehearsal {
                 Configuration.of(List.of("rehearsal")));
         List<ShardStateMachine> machines = new ArrayList<>();
         try {
-            ShardStateMachine parent = ShardHosts.stateMachine(config, birth);
+            ShardStateMachine parent = birth.newMachine(config.engine());
             machines.add(parent);
             parent.onSplit((from, split, child) -> machines.add(child));
             long index = 0;

@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.placement;
 
+import io.elastickv.embedded.internal.transport.PeerAddress;
+
 /**
  * A node that stores data.
  *
@@ -19,5 +21,10 @@ public record Member(String name, String host, int port, String nodeId, long sin
     /** The address as {@code host:port}, an IPv6 address in brackets. */
     public String address() {
         return host.indexOf(':') >= 0 ? "[" + host + "]:" + port : host + ":" + port;
+    }
+
+    /** Whether it is known at this address, however that is written. */
+    public boolean isAt(PeerAddress other) {
+        return new PeerAddress(host, port).isSameAs(other);
     }
 }

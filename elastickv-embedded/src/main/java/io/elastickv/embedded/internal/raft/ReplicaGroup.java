@@ -84,13 +84,10 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     /**
      * Makes a replica of group {@code groupId}; {@link #start()} lets it take part.
      *
-     * @param self its id as a member
      * @param preferredLeader the node that shall lead the group if it can
      * @param start what the state machine contains and what copies of it there are
      */
     public ReplicaGroup(
-            int groupId,
-            String self,
             EventLoop loop,
             RaftCore core,
             GroupLog log,
@@ -100,7 +97,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             GroupListener listener,
             @Nullable String preferredLeader,
             StartingPoint start) {
-        this.groupId = groupId;
+        this.groupId = log.groupId();
+        String self = core.self();
         this.loop = loop;
         this.core = core;
         this.log = log;
@@ -437,7 +435,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             if (applying.some()) {
                 loop.markDirty(this);
             }
-            clock.observe(stateMachine.timeMillis(), loop.nowMillis(), loop.nowNanos());
+            clock.observe(stateMachine.logTimeMillis(), loop.nowMillis(), loop.nowNanos());
             reads.serve(applying.index());
             freeze.settle(loop.nowNanos(), core.lastIndex(), applying.index(), core.term());
             hintReachable();

@@ -17,5 +17,5 @@ public interface StateMachine {
     default void passOver(long index) {}
 
     /** The largest time, in milliseconds since 1970, that a command has carried; on the group's loop. */
-    long timeMillis();
+    long logTimeMillis();
 }

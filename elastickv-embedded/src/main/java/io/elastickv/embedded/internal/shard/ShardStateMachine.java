@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.raft.StateMachine;
 import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.CheckpointManifest;
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p>Time is the log's time: the largest of all times that envelopes carried so far. It alone decides at apply whether a
  * key has expired; an expired key is absent for every command.
  */
-public final class ShardStateMachine implements AutoCloseable {
+public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     private static final CommandResult DONE = new CommandResult.Done();
 
@@ -108,6 +109,7 @@ public final class ShardStateMachine implements AutoCloseable {
      * @return the result, the same on every replica
      * @throws RuntimeException whatever it is: the replica has failed and must not go on
      */
+    @Override
     public CommandResult apply(long index, byte[] envelope) {
         if (index <= appliedIndex.getPlain()) {
             throw new IllegalStateException(
@@ -128,6 +130,7 @@ public final class ShardStateMachine implements AutoCloseable {
     }
 
     /** The entry at {@code index} holds no command: only {@link #appliedIndex} moves. For the thread that applies. */
+    @Override
     public void passOver(long index) {
         appliedIndex.setRelease(index);
     }
@@ -402,6 +405,7 @@ public final class ShardStateMachine implements AutoCloseable {
     }
 
     /** The log's time in milliseconds since 1970. Any thread. */
+    @Override
     public long logTimeMillis() {
         return state.store.logTimeMillis();
     }

@@ -118,7 +118,7 @@ class IdentitiesTest {
     @Test
     void aShardOfWhichTooManyReplicasAreLostIsInTrouble() {
         identities.formed(LAYOUT);
-        Configuration formed = ShardMembers.initial(LAYOUT, LAYOUT.placements().get(0));
+        Configuration formed = ShardBirth.initial(LAYOUT, LAYOUT.placements().get(0));
         assertThat(formed.voters()).containsExactly("n1@aaaaaaaa", "n2@bbbbbbbb", "n3@cccccccc");
         assertThat(ShardMembers.trouble(formed, identities, Set.of())).isNull();
         identities.recognise(hello("n2", "dddddddd", 2, null), false);

@@ -90,12 +90,16 @@ final class LocalReplicasTest {
         splitOffs = new SplitOffs();
         checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
         replicas = new LocalReplicas(
-                SELF,
+                new RunningReplicas(
+                        SELF,
+                        hosts,
+                        members,
+                        RunningReplicas.by(new Router(SELF, channel.rpc(), peer -> true, 10, 1_000), shard -> {}),
+                        host -> () -> {},
+                        List::of,
+                        () -> nanos),
                 new Disk(),
                 log,
-                hosts,
-                members,
-                RunningReplicas.by(new Router(SELF, channel.rpc(), peer -> true, 10, 1_000), shard -> {}),
                 new ShardFactory(
                         SELF,
                         log,
@@ -103,11 +107,7 @@ final class LocalReplicasTest {
                         splitOffs),
                 checkpoints::require,
                 splitOffs,
-                host -> () -> {},
-                Runnable::run,
-                Runnable::run,
-                Runnable::run,
-                List::of,
+                new LocalReplicas.Workers(Runnable::run, Runnable::run, Runnable::run),
                 () -> nanos);
     }
 
@@ -398,7 +398,7 @@ final class LocalReplicasTest {
     }
 
     /** Where so many more notes of what the directory holds can be written. */
-    private final class Disk implements ReplicaRegister.Keeper {
+    private final class Disk implements ReplicaRecords {
 
         @Override
         public String nodeId() {

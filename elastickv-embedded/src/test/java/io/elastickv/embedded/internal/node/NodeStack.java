@@ -222,22 +222,26 @@ public final class NodeStack {
             }
         });
         this.replicas = new LocalReplicas(
-                self,
+                new RunningReplicas(
+                        self,
+                        hosts,
+                        members,
+                        new RunningReplicas.Serving() {
+                            @Override
+                            public void localAdded(int shard, ShardEndpoint endpoint) {
+                                // Clients ask any node; one that has no replica says so.
+                            }
+
+                            @Override
+                            public void localGone(int shard) {
+                                leaders.remove(shard);
+                            }
+                        },
+                        replica -> () -> {},
+                        peers::others,
+                        host::nanos),
                 new Directory(),
                 log,
-                hosts,
-                members,
-                new RunningReplicas.Serving() {
-                    @Override
-                    public void localAdded(int shard, ShardEndpoint endpoint) {
-                        // Clients ask any node; one that has no replica says so.
-                    }
-
-                    @Override
-                    public void localGone(int shard) {
-                        leaders.remove(shard);
-                    }
-                },
                 new ShardFactory(self, log, new Parts(), host.splitHost(splitOffs)),
                 shard -> {
                     if (!checkpointer.attendsTo(shard)) {
@@ -245,11 +249,7 @@ public final class NodeStack {
                     }
                 },
                 splitOffs,
-                replica -> () -> {},
-                host::later,
-                host::later,
-                host::control,
-                peers::others,
+                new LocalReplicas.Workers(host::later, host::later, host::control),
                 host::nanos);
         this.splitCleanup = new SplitCleanup(
                 self, () -> hosts.values().stream().map(ShardHost::stateMachine).toList(), host::later, host::nanos);
@@ -622,7 +622,7 @@ public final class NodeStack {
 
     // ---- parts
 
-    private final class Directory implements ReplicaRegister.Keeper {
+    private final class Directory implements ReplicaRecords {
 
         @Override
         public String nodeId() {

@@ -80,8 +80,6 @@ public final class ReplicaFixture implements AutoCloseable {
                 manual.wallMillis(),
                 new SplittableRandom(7));
         group = new ReplicaGroup(
-                GROUP,
-                "n1",
                 manual.loop(),
                 core,
                 groupLog,
@@ -100,7 +98,7 @@ public final class ReplicaFixture implements AutoCloseable {
                     }
 
                     @Override
-                    public long timeMillis() {
+                    public long logTimeMillis() {
                         return 0;
                     }
                 },

@@ -93,8 +93,6 @@ final class StoreFixture implements AutoCloseable {
                     System.currentTimeMillis(),
                     new SplittableRandom(1));
             ReplicaGroup group = new ReplicaGroup(
-                    id,
-                    "n1",
                     loop,
                     core,
                     log.group(id),
@@ -113,7 +111,7 @@ final class StoreFixture implements AutoCloseable {
                         }
 
                         @Override
-                        public long timeMillis() {
+                        public long logTimeMillis() {
                             return machine.logTimeMillis();
                         }
                     },

@@ -88,8 +88,6 @@ final class Replica implements StateMachine, GroupListener {
                 process::nanos);
         GroupSnapshots snapshots = mutation.snapshots(this, checkpoints);
         group = new ReplicaGroup(
-                groupId,
-                member,
                 process.loop(),
                 core,
                 process.log.group(groupId),
@@ -130,8 +128,6 @@ final class Replica implements StateMachine, GroupListener {
                 process.node.wallMillis(),
                 simulation.random.split());
         group = new ReplicaGroup(
-                groupId,
-                member,
                 process.loop(),
                 core,
                 process.log.group(groupId),
@@ -286,7 +282,7 @@ final class Replica implements StateMachine, GroupListener {
     }
 
     @Override
-    public long timeMillis() {
+    public long logTimeMillis() {
         return machine.logTimeMillis();
     }
 

@@ -578,6 +578,11 @@ public final class RaftCore {
         return s.workPending || !s.out.isEmpty() || s.commitIndex != toldCommitIndex || roleChanged();
     }
 
+    /** This replica's id as a member of its group. */
+    public String self() {
+        return s.config.self();
+    }
+
     private boolean roleChanged() {
         return s.election.role() != toldRole
                 || s.election.term() != toldTerm
