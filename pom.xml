@@ -332,7 +332,7 @@
                             <arg>-XDcompilePolicy=simple</arg>
                             <arg>--should-stop=ifError=FLOW</arg>
                             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                            <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF</arg>
+                            <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:InlineMeSuggester:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF</arg>
                         </compilerArgs>
                         <annotationProcessorPaths>
                             <path>
@@ -357,7 +357,7 @@
                                     <arg>--should-stop=ifError=FLOW</arg>
                                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                                     <!-- Tests live in @NullMarked packages but pass null on purpose. -->
-                                    <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode -Xep:NullAway:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF</arg>
+                                    <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode -Xep:NullAway:OFF -Xep:InlineMeSuggester:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF</arg>
                                 </compilerArgs>
                             </configuration>
                         </execution>

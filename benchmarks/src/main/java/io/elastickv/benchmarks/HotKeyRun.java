@@ -2,6 +2,7 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.embedded.LoadSpreading;
@@ -32,7 +33,8 @@ final class HotKeyRun {
     long run(Path directory) throws InterruptedException {
         try (ElasticProcesses cluster = new ElasticProcesses(directory, 5, Map.of("spreadLoad", spreading.name()))) {
             ClusterView view = cluster.client().cluster();
-            view.setAutomation(Automation.OFF, TIMEOUT);
+            ClusterAdmin admin = cluster.client().admin();
+            admin.setAutomation(Automation.OFF, TIMEOUT);
             Bytes[] keys = ElasticLoad.keysIn(slot -> true, KEYS);
             ElasticLoad load = new ElasticLoad(cluster.client(), keys, ElasticLoad.oneHot(KEYS, 0.9), 95);
             long failed = load.fill();
@@ -41,7 +43,7 @@ final class HotKeyRun {
             loop.measure();
             ElasticWatch watch = new ElasticWatch(view, loop);
             ElasticWatch.Phase before = watch.measure("one key, before", window);
-            view.setAutomation(Automation.ALL, TIMEOUT);
+            admin.setAutomation(Automation.ALL, TIMEOUT);
             ElasticWatch acting = new ElasticWatch(view, loop);
             double relieved = Double.NaN;
             while (acting.seconds() < mostSeconds && Double.isNaN(relieved)) {

@@ -2,6 +2,7 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.ShardInfo;
@@ -67,7 +68,8 @@ final class HotShardRun {
     private long run(Path directory, String name, LongToIntFunction choice) throws InterruptedException {
         try (ElasticProcesses cluster = new ElasticProcesses(directory, 5, Map.of("spreadLoad", spreading.name()))) {
             ClusterView view = cluster.client().cluster();
-            view.setAutomation(Automation.OFF, TIMEOUT);
+            ClusterAdmin admin = cluster.client().admin();
+            admin.setAutomation(Automation.OFF, TIMEOUT);
             warm(cluster);
             ShardInfo hot = view.shards().get(0);
             Bytes[] keys = ElasticLoad.keysIn(hot::owns, KEYS);
@@ -87,7 +89,7 @@ final class HotShardRun {
             ElasticWatch watch = new ElasticWatch(view, loop);
             ElasticWatch.Phase before = watch.measure("before", window);
             System.out.printf(Locale.ROOT, "hottest node before: %.2f of the mean%n", watch.hottest());
-            view.setAutomation(Automation.ALL, TIMEOUT);
+            admin.setAutomation(Automation.ALL, TIMEOUT);
             ElasticWatch acting = new ElasticWatch(view, loop);
             loop.takeLatencyMicros();
             load.takeStalls();

@@ -2,6 +2,7 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
@@ -35,7 +36,8 @@ final class PauseRun {
     long run(Path directory) throws InterruptedException {
         try (ElasticProcesses cluster = new ElasticProcesses(directory, 4, Map.of())) {
             ClusterView view = cluster.client().cluster();
-            view.setAutomation(Automation.OFF, TIMEOUT);
+            ClusterAdmin admin = cluster.client().admin();
+            admin.setAutomation(Automation.OFF, TIMEOUT);
             Bytes[] keys = ElasticLoad.keysIn(slot -> true, KEYS);
             ElasticLoad load = new ElasticLoad(cluster.client(), keys, ElasticLoad.uniform(KEYS), 50);
             long failed = load.fill();
@@ -45,11 +47,11 @@ final class PauseRun {
             Map<String, Pauses> deeds = new LinkedHashMap<>();
             for (int round = 0; round < rounds; round++) {
                 int shard = view.shards().get(round % view.shards().size()).id();
-                watch(deeds, loop, "leadership handed over", () -> handOver(view, shard));
-                watch(deeds, loop, "follower moved", () -> move(view, shard, false));
-                watch(deeds, loop, "leader moved", () -> move(view, shard, true));
-                watch(deeds, loop, "split", () -> split(view, shard));
-                watch(deeds, loop, "merge", () -> view.mergeShards(shard, TIMEOUT));
+                watch(deeds, loop, "leadership handed over", () -> handOver(view, admin, shard));
+                watch(deeds, loop, "follower moved", () -> move(view, admin, shard, false));
+                watch(deeds, loop, "leader moved", () -> move(view, admin, shard, true));
+                watch(deeds, loop, "split", () -> split(view, admin, shard));
+                watch(deeds, loop, "merge", () -> admin.mergeShards(shard, TIMEOUT));
             }
             deeds.forEach((name, pauses) -> System.out.println(name + ": " + pauses.summary()));
             return failed + loop.stopAndCountFailed();
@@ -81,22 +83,22 @@ final class PauseRun {
                 .orElseThrow();
     }
 
-    private static void handOver(ClusterView view, int id) {
-        view.transferLeadership(id, follower(shard(view, id)), TIMEOUT);
+    private static void handOver(ClusterView view, ClusterAdmin admin, int id) {
+        admin.transferLeadership(id, follower(shard(view, id)), TIMEOUT);
     }
 
-    private static void move(ClusterView view, int id, boolean leads) {
+    private static void move(ClusterView view, ClusterAdmin admin, int id, boolean leads) {
         ShardInfo shard = shard(view, id);
         String to = view.nodes().stream()
                 .filter(node -> node.member() && !shard.replicas().contains(node.name()))
                 .findFirst()
                 .orElseThrow()
                 .name();
-        view.moveReplica(id, leads ? leader(shard) : follower(shard), to, TIMEOUT);
+        admin.moveReplica(id, leads ? leader(shard) : follower(shard), to, TIMEOUT);
     }
 
-    private static void split(ClusterView view, int id) {
+    private static void split(ClusterView view, ClusterAdmin admin, int id) {
         SlotRange slots = shard(view, id).slots().get(0);
-        view.splitShard(id, slots.first() + slots.size() / 2, TIMEOUT);
+        admin.splitShard(id, slots.first() + slots.size() / 2, TIMEOUT);
     }
 }

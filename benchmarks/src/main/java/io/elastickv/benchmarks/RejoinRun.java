@@ -1,6 +1,6 @@
 package io.elastickv.benchmarks;
 
-import io.elastickv.api.ClusterEvents;
+import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.NodeMetrics;
@@ -59,10 +59,9 @@ record RejoinRun(int entries, int valueBytes, int outstanding, Duration window) 
                 long startNanos = System.nanoTime();
                 cluster.startNode(WIPED);
                 AtomicReference<String> refused = new AtomicReference<>();
-                cluster.node(WIPED).cluster().addListener(new ClusterEvents() {
-                    @Override
-                    public void nodeFailed(String reason) {
-                        refused.set(reason);
+                cluster.node(WIPED).cluster().subscribe(event -> {
+                    if (event instanceof ClusterEvent.NodeFailed stopped) {
+                        refused.set(stopped.reason());
                     }
                 });
                 awaitReplicas(cluster, refused);
@@ -109,7 +108,7 @@ record RejoinRun(int entries, int valueBytes, int outstanding, Duration window) 
 
     private boolean isBack(ClusterView view, int shard) {
         try {
-            List<ReplicaInfo> replicas = view.replication(shard, Duration.ofSeconds(2));
+            List<ReplicaInfo> replicas = view.replicas(shard, Duration.ofSeconds(2));
             return replicas.stream()
                     .anyMatch(replica -> replica.node().equals(BenchmarkCluster.nameOf(WIPED))
                             && replica.matchIndex() > 0

@@ -1,6 +1,7 @@
 package io.elastickv.benchmarks;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.OperationInfo.Kind;
@@ -42,6 +43,7 @@ final class ScaleRun {
         Map<String, String> settings = Map.of("shards", "" + SHARDS, "replaceAfterMillis", "10000");
         try (ElasticProcesses cluster = new ElasticProcesses(directory, 3, settings)) {
             ClusterView view = cluster.client().cluster();
+            ClusterAdmin admin = cluster.client().admin();
             Bytes[] keys = ElasticLoad.keysIn(slot -> true, KEYS);
             ElasticLoad load = new ElasticLoad(cluster.client(), keys, ElasticLoad.uniform(KEYS), 50);
             long failed = load.fill();
@@ -66,7 +68,7 @@ final class ScaleRun {
             double held = leaving.stream().mapToDouble(this::held).sum();
             phase(view, loop, before, "5 to 3 nodes, drained", held, () -> {
                 for (String name : leaving) {
-                    view.drainNode(name, PATIENCE);
+                    admin.drainNode(name, PATIENCE);
                     cluster.close(name);
                 }
                 await(view, "even", () -> even(view, 3));

@@ -2,6 +2,7 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.ShardInfo;
 import java.nio.file.Path;
@@ -30,7 +31,8 @@ final class SplitRun {
     long run(Path directory) throws InterruptedException {
         try (ElasticProcesses cluster = new ElasticProcesses(directory, 3, Map.of("shards", "1"))) {
             ClusterView view = cluster.client().cluster();
-            view.setAutomation(Automation.OFF, TIMEOUT);
+            ClusterAdmin admin = cluster.client().admin();
+            admin.setAutomation(Automation.OFF, TIMEOUT);
             Bytes[] keys = Workload.keys(entries);
             ElasticLoad load = new ElasticLoad(cluster.client(), keys, ElasticLoad.uniform(entries), 0);
             long failed = load.fill();
@@ -45,7 +47,7 @@ final class SplitRun {
                 int slots = largest.slots().get(0).size();
                 // Little goes, so that each split is one of about as many entries.
                 int first = largest.slots().get(0).first() + slots - slots / PART;
-                String seen = pauses.during(() -> view.splitShard(largest.id(), first, TIMEOUT));
+                String seen = pauses.during(() -> admin.splitShard(largest.id(), first, TIMEOUT));
                 System.out.printf("split %d: %s%n", round + 1, seen);
             }
             System.out.println("splits: " + pauses.summary());

@@ -34,7 +34,13 @@ public interface AsyncKeyValueStore {
     /** See {@link KeyValueStore#get(Bytes, ReadConsistency)}. */
     CompletableFuture<Optional<VersionedValue>> get(Bytes key, ReadConsistency consistency);
 
-    /** See {@link KeyValueStore#describe(Bytes)}. */
+    /** See {@link KeyValueStore#metadata(Bytes)}. */
+    default CompletableFuture<Optional<KeyInfo>> metadata(Bytes key) {
+        return describe(key);
+    }
+
+    /** @deprecated use {@link #metadata} */
+    @Deprecated
     CompletableFuture<Optional<KeyInfo>> describe(Bytes key);
 
     /** See {@link KeyValueStore#getAll(Collection)}. */
@@ -81,7 +87,13 @@ public interface AsyncKeyValueStore {
     /** See {@link KeyValueStore#expire(Bytes, Expiry, ExpiryCondition)}. */
     CompletableFuture<Boolean> expire(Bytes key, Expiry expiry, ExpiryCondition condition);
 
-    /** See {@link KeyValueStore#persist(Bytes)}. */
+    /** See {@link KeyValueStore#removeExpiry(Bytes)}. */
+    default CompletableFuture<Boolean> removeExpiry(Bytes key) {
+        return persist(key);
+    }
+
+    /** @deprecated use {@link #removeExpiry} */
+    @Deprecated
     CompletableFuture<Boolean> persist(Bytes key);
 
     /** See {@link KeyValueStore#putAll(Map)}. */
@@ -99,10 +111,27 @@ public interface AsyncKeyValueStore {
     /** See {@link KeyValueStore#size()}. */
     CompletableFuture<Long> size();
 
-    /** See {@link KeyValueStore#sizeOfSlot(int)}. */
+    /** The keys of one slot; {@link KeySlot} says which slot a key is in. */
+    default AsyncSlotView slot(int slot) {
+        return new AsyncSlotView() {
+            @Override
+            public CompletableFuture<Long> size() {
+                return sizeOfSlot(slot);
+            }
+
+            @Override
+            public CompletableFuture<List<Bytes>> keys(int limit) {
+                return keysOfSlot(slot, limit);
+            }
+        };
+    }
+
+    /** @deprecated use {@link #slot} */
+    @Deprecated
     CompletableFuture<Long> sizeOfSlot(int slot);
 
-    /** See {@link KeyValueStore#keysOfSlot(int, int)}. */
+    /** @deprecated use {@link #slot} */
+    @Deprecated
     CompletableFuture<List<Bytes>> keysOfSlot(int slot, int limit);
 
     /** See {@link KeyValueStore#randomKey()}. */

@@ -3,7 +3,7 @@ package io.elastickv.api;
 /**
  * The kill switch: how much the cluster does to its placement without being asked. Whatever it says, {@link
  * ClusterView#plan} tells what would be done, and what an operator asks for by name is done, but for {@link
- * ClusterView#drainNode} and {@link ClusterView#setReplicationFactor}, which need more than {@link #OFF}.
+ * ClusterAdmin#drainNode} and {@link ClusterAdmin#setReplicationFactor}, which need more than {@link #OFF}.
  */
 public enum Automation {
     /** Nothing. Operations that have begun are brought to their end. */

@@ -5,7 +5,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Told what happens in the cluster, as the local node sees it. Called on the node's callback executor, one event at a
  * time; an exception is logged and otherwise ignored.
+ *
+ * @deprecated use {@link ClusterListener}
  */
+@Deprecated
 public interface ClusterEvents {
 
     /**

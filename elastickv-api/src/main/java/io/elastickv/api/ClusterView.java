@@ -17,6 +17,18 @@ public interface ClusterView {
     /** The name of the node that answers. */
     String localNode();
 
+    /** What this node knows of the cluster now, in types that later versions can add to. */
+    default ClusterStatus status() {
+        record Known(
+                String clusterId,
+                List<ClusterStatus.Node> nodes,
+                List<ClusterStatus.Shard> shards,
+                int replicationFactor,
+                Automation automation)
+                implements ClusterStatus {}
+        return new Known(clusterId(), List.copyOf(nodes()), List.copyOf(shards()), replicationFactor(), automation());
+    }
+
     /** All members and the storage-less nodes connected now, ordered by name. */
     List<NodeInfo> nodes();
 
@@ -42,7 +54,9 @@ public interface ClusterView {
      *
      * @throws UnavailableException if the leader does not answer in time
      */
-    List<ReplicaInfo> replication(int shardId, Duration timeout);
+    default List<ReplicaInfo> replicas(int shardId, Duration timeout) {
+        return replication(shardId, timeout);
+    }
 
     /**
      * Whether {@code node} has all that it is to have, and whether it may stop now, each with what speaks against it. Asked of the
@@ -60,7 +74,7 @@ public interface ClusterView {
 
     /**
      * The shards that can elect no leader any more, because a majority of their replicas is lost, and what is left of each. Changes
-     * nothing: it is the dry run of {@link #goOnWithout}. Blocks for at most {@code timeout}.
+     * nothing: it is the dry run of {@link ClusterAdmin#goOnWithout}. Blocks for at most {@code timeout}.
      *
      * @param lostNodes the nodes whose data will never come back. Those that have come back with empty directories need not be
      *     named
@@ -70,50 +84,6 @@ public interface ClusterView {
     default List<LostMajority> lostMajorities(Set<String> lostNodes, Duration timeout) {
         throw new UnsupportedOperationException("lostMajorities");
     }
-
-    /**
-     * Lets the shards that {@link #lostMajorities} names go on from the most complete replica that is left of each. <b>What only
-     * the lost replicas had is lost for good, acknowledged or not.</b> Restoring a backup, or bringing a lost directory back, are the
-     * other ways, and this one closes the second: a lost node that comes back with its data is refused as soon as it meets one that
-     * knows of this, and has to be given an empty directory. Two lost nodes that meet nobody else could still serve what they have,
-     * so see to it that they do not start. Blocks for at most {@code timeout}; what has begun when the time is up goes on, and
-     * calling again waits for it.
-     *
-     * @param lostNodes as in {@link #lostMajorities}
-     * @return what was lost so
-     * @throws InvalidRequestException as there
-     * @throws UnavailableException as there, or if the shards have no leaders in time
-     */
-    default List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
-        throw new UnsupportedOperationException("goOnWithout");
-    }
-
-    /**
-     * Hands the leadership of a shard to the replica on {@code node}; blocks for at most {@code timeout}.
-     *
-     * @throws UnavailableException if it did not happen in time; the old leader goes on
-     * @throws InvalidRequestException if there is no such shard, or no voter of it on {@code node}
-     */
-    void transferLeadership(int shardId, String node, Duration timeout);
-
-    /**
-     * Adds a replica of a shard on {@code node}: it is made there, gets the data while the shard goes on serving, and then
-     * votes. Blocks for at most {@code timeout}. What has begun when the time is up goes on; calling again waits for it.
-     *
-     * @throws InvalidRequestException if there is no such shard, no such node that stores data, or a replica there already
-     * @throws UnavailableException if it is not complete in time; the message says what is missing
-     */
-    void addReplica(int shardId, String node, Duration timeout);
-
-    /**
-     * Takes the replica on {@code node}, be it the leader's, out of a shard; the node deletes its data soon after. The
-     * shard keeps serving. Blocks for at most {@code timeout}; what has begun when the time is up may still happen.
-     *
-     * @throws InvalidRequestException if there is no such shard, no replica on {@code node}, or no other one
-     * @throws UnavailableException if it is not done in time, such as because the remaining replicas would be no connected
-     *     majority; the message says so
-     */
-    void removeReplica(int shardId, String node, Duration timeout);
 
     /**
      * What nodes and shards have to do, asked of the leader of the catalog, to which all nodes report each second; blocks for
@@ -146,74 +116,8 @@ public interface ClusterView {
     /** How much is done to the placement without being asked. */
     Automation automation();
 
-    /**
-     * Changes how much is done to the placement without being asked; what has begun is brought to its end all the same. Blocks
-     * for at most {@code timeout}.
-     *
-     * @throws UnavailableException if it is not in effect in time; it may still come into effect
-     */
-    void setAutomation(Automation automation, Duration timeout);
-
     /** How many replicas each shard should have; it has fewer while there are fewer nodes. 0 until the cluster has formed. */
     int replicationFactor();
-
-    /**
-     * Changes how many replicas each shard should have. Replicas are added or removed in the background, within the budgets;
-     * {@link #operations} shows it. Blocks for at most {@code timeout}.
-     *
-     * @throws InvalidRequestException if {@code replicas} is less than 1 or more than 7
-     * @throws UnavailableException if it is not in effect in time; it may still come into effect
-     */
-    void setReplicationFactor(int replicas, Duration timeout);
-
-    /**
-     * Lets a node give away all its leaderships and then its replicas, so that it can leave without any request failing, and
-     * waits until it has none; blocks for at most {@code timeout}. What has begun when the time is up goes on; calling again
-     * waits for it.
-     *
-     * @throws InvalidRequestException if there is no such node that stores data, or too few others to take its replicas, or
-     *     the automation is {@link Automation#OFF}
-     * @throws UnavailableException if it is not empty in time; the message says what is left
-     */
-    void drainNode(String node, Duration timeout);
-
-    /**
-     * Lets a node that drains stay after all; nothing happens if it does not drain. What it has given away comes back as
-     * the balance asks for it. Blocks for at most {@code timeout}.
-     *
-     * @throws InvalidRequestException if there is no such node that stores data: it may have left already
-     * @throws UnavailableException if that is not in effect in time
-     */
-    void cancelDrain(String node, Duration timeout);
-
-    /**
-     * Splits a shard in place: a new one gets its slots from {@code firstSlot} on, on the same nodes. Blocks for at most {@code
-     * timeout}; what has begun when the time is up goes on.
-     *
-     * @return the number of the new shard
-     * @throws InvalidRequestException if there is no such shard, or {@code firstSlot} is not one of its slots but the first
-     * @throws UnavailableException if it is not done in time
-     */
-    int splitShard(int shardId, int firstSlot, Duration timeout);
-
-    /**
-     * Merges a shard with the one whose slots follow its own, which ceases to be. Blocks for at most {@code timeout}; what has
-     * begun when the time is up goes on.
-     *
-     * @throws InvalidRequestException if there is no such shard, or none that follows it
-     * @throws UnavailableException if it is not done in time
-     */
-    void mergeShards(int leftShardId, Duration timeout);
-
-    /**
-     * Moves a replica, leader or not, from one node to another while the shard goes on serving. Blocks for at most {@code
-     * timeout}; what has begun when the time is up goes on.
-     *
-     * @throws InvalidRequestException if there is no such shard, no replica of it on {@code from}, one on {@code to}
-     *     already, or no such node that stores data
-     * @throws UnavailableException if it is not done in time; the message says what is missing
-     */
-    void moveReplica(int shardId, String from, String to, Duration timeout);
 
     /**
      * Attaches a named text to this node that all nodes see in {@link NodeInfo#attributes()} within about a second, such
@@ -232,11 +136,69 @@ public interface ClusterView {
     }
 
     /**
-     * Adds a listener; it is called on the node's callback executor, one event at a time. If the node has failed already,
-     * it is told so.
+     * Tells {@code listener} what happens from now on, until the result is closed. If the node has failed already, it is told so.
+     *
+     * @throws UnsupportedOperationException by a view that was written before there was this method
      */
+    default ClusterListener.Registration subscribe(ClusterListener listener) {
+        throw new UnsupportedOperationException("subscribe");
+    }
+
+    /** @deprecated use {@link ClusterAdmin#transferLeadership} */
+    @Deprecated
+    void transferLeadership(int shardId, String node, Duration timeout);
+
+    /** @deprecated use {@link ClusterAdmin#addReplica} */
+    @Deprecated
+    void addReplica(int shardId, String node, Duration timeout);
+
+    /** @deprecated use {@link ClusterAdmin#removeReplica} */
+    @Deprecated
+    void removeReplica(int shardId, String node, Duration timeout);
+
+    /** @deprecated use {@link ClusterAdmin#setAutomation} */
+    @Deprecated
+    void setAutomation(Automation automation, Duration timeout);
+
+    /** @deprecated use {@link ClusterAdmin#setReplicationFactor} */
+    @Deprecated
+    void setReplicationFactor(int replicas, Duration timeout);
+
+    /** @deprecated use {@link ClusterAdmin#drainNode} */
+    @Deprecated
+    void drainNode(String node, Duration timeout);
+
+    /** @deprecated use {@link ClusterAdmin#cancelDrain} */
+    @Deprecated
+    void cancelDrain(String node, Duration timeout);
+
+    /** @deprecated use {@link ClusterAdmin#splitShard} */
+    @Deprecated
+    int splitShard(int shardId, int firstSlot, Duration timeout);
+
+    /** @deprecated use {@link ClusterAdmin#mergeShards} */
+    @Deprecated
+    void mergeShards(int leftShardId, Duration timeout);
+
+    /** @deprecated use {@link ClusterAdmin#moveReplica} */
+    @Deprecated
+    void moveReplica(int shardId, String from, String to, Duration timeout);
+
+    /** @deprecated use {@link ClusterAdmin#goOnWithout} */
+    @Deprecated
+    default List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
+        throw new UnsupportedOperationException("goOnWithout");
+    }
+
+    /** @deprecated use {@link #replicas} */
+    @Deprecated
+    List<ReplicaInfo> replication(int shardId, Duration timeout);
+
+    /** @deprecated use {@link #subscribe} */
+    @Deprecated
     void addListener(ClusterEvents listener);
 
-    /** Removes a listener. */
+    /** @deprecated use {@link #subscribe} */
+    @Deprecated
     void removeListener(ClusterEvents listener);
 }

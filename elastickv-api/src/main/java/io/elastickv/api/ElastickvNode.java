@@ -24,6 +24,15 @@ public interface ElastickvNode extends AutoCloseable {
     /** The cluster as this node sees it. */
     ClusterView cluster();
 
+    /**
+     * Changes the cluster, as an operator does.
+     *
+     * @throws UnsupportedOperationException by a node that was written before there was this method
+     */
+    default ClusterAdmin admin() {
+        throw new UnsupportedOperationException("admin");
+    }
+
     /** Writes and restores backups of the whole cluster. */
     Backups backups();
 

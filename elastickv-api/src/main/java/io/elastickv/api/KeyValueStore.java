@@ -48,6 +48,12 @@ public interface KeyValueStore {
      *
      * @return empty if the key does not exist
      */
+    default Optional<KeyInfo> metadata(Bytes key) {
+        return describe(key);
+    }
+
+    /** @deprecated use {@link #metadata} */
+    @Deprecated
     Optional<KeyInfo> describe(Bytes key);
 
     /**
@@ -150,6 +156,12 @@ public interface KeyValueStore {
      *
      * @return whether the key exists and had one
      */
+    default boolean removeExpiry(Bytes key) {
+        return persist(key);
+    }
+
+    /** @deprecated use {@link #removeExpiry} */
+    @Deprecated
     boolean persist(Bytes key);
 
     /**
@@ -178,19 +190,40 @@ public interface KeyValueStore {
     ScanPage scan(ScanCursor cursor, int limit);
 
     /**
+     * All keys, in no particular order. Each iterator is a {@link #scan} of its own, with the promises of {@link ScanCursor}, and holds one page at a time. It throws what {@code scan} throws, and may be
+     * asked again afterwards.
+     */
+    default Iterable<Bytes> keys() {
+        return () -> new KeyIterator(this);
+    }
+
+    /**
      * Counts the keys: linearizable for each shard, not at one point in time over all of them. Keys that expired within
      * about the last second may still be counted.
      */
     long size();
 
-    /**
-     * Counts the keys of one slot, linearizably.
-     */
+    /** The keys of one slot; {@link KeySlot} says which slot a key is in. */
+    default SlotView slot(int slot) {
+        return new SlotView() {
+            @Override
+            public long size() {
+                return sizeOfSlot(slot);
+            }
+
+            @Override
+            public List<Bytes> keys(int limit) {
+                return keysOfSlot(slot, limit);
+            }
+        };
+    }
+
+    /** @deprecated use {@link #slot} */
+    @Deprecated
     long sizeOfSlot(int slot);
 
-    /**
-     * Returns up to {@code limit} keys of one slot, linearizably.
-     */
+    /** @deprecated use {@link #slot} */
+    @Deprecated
     List<Bytes> keysOfSlot(int slot, int limit);
 
     /**

@@ -20,7 +20,8 @@ public record NodeInfo(
         State state,
         Map<String, String> attributes,
         String zone,
-        Lifecycle lifecycle) {
+        Lifecycle lifecycle)
+        implements ClusterStatus.Node {
 
     /** A node without a zone, active if it stores data. */
     public NodeInfo(String name, String address, boolean member, State state, Map<String, String> attributes) {

@@ -21,7 +21,8 @@ public record ShardInfo(
         List<String> replicas,
         Optional<String> leader,
         long term,
-        State state) {
+        State state)
+        implements ClusterStatus.Shard {
 
     /** Whether a shard serves. */
     public enum State {

@@ -149,7 +149,7 @@ public final class Elastickv {
 
     /**
      * On how many members each shard is, if there are as many; the same on all initial members. Default: 3. Later it is
-     * changed by {@link io.elastickv.api.ClusterView#setReplicationFactor}.
+     * changed by {@link io.elastickv.api.ClusterAdmin#setReplicationFactor}.
      */
     public Elastickv replicationFactor(int count) {
         this.replicationFactor = count;

@@ -129,7 +129,7 @@ class AllLostPowerIT {
             assertThat(group.survivor()).contains("n0");
             assertThat(group.lostNodes()).containsExactly("n1", "n2");
         });
-        cluster.node(B).cluster().goOnWithout(Set.of("n2"), Duration.ofSeconds(30));
+        cluster.node(B).admin().goOnWithout(Set.of("n2"), Duration.ofSeconds(30));
         assertValues(B, "k", 0, 20, "v");
     }
 

@@ -388,7 +388,7 @@ class BackupIT {
                         PutOptions.defaults().expireAfter(Duration.ofSeconds(1)));
                 store.put(Bytes.utf8("ever" + i), Bytes.utf8("v"));
             }
-            original = store.describe(Bytes.utf8("hour7"));
+            original = store.metadata(Bytes.utf8("hour7"));
             cluster.advanceClocks(Duration.ofSeconds(2));
             // Seen dead by a reader: from here on they must not come back.
             for (int i = 0; i < 50; i++) {
@@ -403,10 +403,10 @@ class BackupIT {
             ImportResult result = target.node(0).backups().importFrom(file, ImportMode.INTO_EMPTY, LONG);
             assertThat(result.restored()).isEqualTo(100);
             assertThat(result.expired()).isEqualTo(50);
-            KeyInfo restored = target.store(0).describe(Bytes.utf8("hour7")).orElseThrow();
+            KeyInfo restored = target.store(0).metadata(Bytes.utf8("hour7")).orElseThrow();
             assertThat(restored.expiresAt()).isEqualTo(original.orElseThrow().expiresAt());
             assertThat(target.store(0)
-                            .describe(Bytes.utf8("ever7"))
+                            .metadata(Bytes.utf8("ever7"))
                             .orElseThrow()
                             .expiresAt())
                     .isEmpty();

@@ -309,7 +309,7 @@ class CheckpointIT {
             assertThat(localContents(cluster.node(2), expected.keySet())).isEqualTo(before);
             assertThat(cluster.store(0).get(key(7))).isEmpty();
             assertThat(cluster.store(1).get(short1)).as("expired meanwhile").isEmpty();
-            assertThat(cluster.store(1).describe(long1)).isPresent();
+            assertThat(cluster.store(1).metadata(long1)).isPresent();
             assertThat(cluster.store(2).get(long1).map(VersionedValue::value)).contains(Bytes.utf8("y"));
             assertThat(cluster.store(2).increment(counter, 1)).isEqualTo(5);
         }

@@ -41,7 +41,7 @@ final class ClockIT {
                         assertThat(cluster.store(i).get(KEY))
                                 .as("through %d, led by %d, written under %d", i, leader, fast)
                                 .isEmpty();
-                        assertThat(cluster.store(i).describe(KEY)).isEmpty();
+                        assertThat(cluster.store(i).metadata(KEY)).isEmpty();
                     }
                     assertThat(cluster.store(leader)
                                     .compareAndSet(KEY, KEY, KEY)
@@ -79,14 +79,14 @@ final class ClockIT {
             }
             cluster.store(0).put(KEY, KEY, PutOptions.defaults().expireAfter(tenMinutes));
             Instant expiry =
-                    cluster.store(0).describe(KEY).orElseThrow().expiresAt().orElseThrow();
+                    cluster.store(0).metadata(KEY).orElseThrow().expiresAt().orElseThrow();
             assertThat(expiry).isBetween(end, Instant.now().plus(tenMinutes).plusSeconds(1));
         }
     }
 
     private static void transfer(LocalCluster cluster, int shard, int to) {
         String name = LocalCluster.nameOf(to);
-        cluster.node(0).cluster().transferLeadership(shard, name, Duration.ofSeconds(10));
+        cluster.node(0).admin().transferLeadership(shard, name, Duration.ofSeconds(10));
         Awaitility.await()
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> cluster.leaderOf(shard).equals(Optional.of(name)));

@@ -286,9 +286,7 @@ final class CorruptionMatrix implements AutoCloseable {
         if (random.nextInt(4) == 0) {
             // And what it has beyond that, which only a leader tells.
             for (int shard = 0; shard < SHARDS; shard++) {
-                cluster.node(0)
-                        .cluster()
-                        .transferLeadership(shard, LocalCluster.nameOf(VICTIM), Duration.ofSeconds(10));
+                cluster.node(0).admin().transferLeadership(shard, LocalCluster.nameOf(VICTIM), Duration.ofSeconds(10));
             }
             assertThat(cluster.store(VICTIM).size())
                     .as("%s, %s", damage, outcome)
@@ -302,7 +300,7 @@ final class CorruptionMatrix implements AutoCloseable {
     private boolean victimHasCaughtUp() {
         try {
             for (int shard = 0; shard < SHARDS; shard++) {
-                for (ReplicaInfo replica : cluster.node(0).cluster().replication(shard, Duration.ofSeconds(2))) {
+                for (ReplicaInfo replica : cluster.node(0).cluster().replicas(shard, Duration.ofSeconds(2))) {
                     if (replica.lag() > 0) {
                         return false;
                     }

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Disks that fill up: small file systems in memory, which only root may mount. Skipped, and said so, for others. */
+@SuppressWarnings("deprecation") // calls as programs of the first release do
 final class DiskFullIT {
 
     private static final int FILL_BYTES = 64 << 10;
@@ -91,7 +92,7 @@ final class DiskFullIT {
             cluster.awaitReady();
             Awaitility.await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
                 for (int shard = 0; shard < 3; shard++) {
-                    assertThat(cluster.node(0).cluster().replication(shard, Duration.ofSeconds(2)))
+                    assertThat(cluster.node(0).cluster().replicas(shard, Duration.ofSeconds(2)))
                             .allSatisfy(replica -> assertThat(replica.lag()).isZero());
                 }
             });
@@ -197,7 +198,7 @@ final class DiskFullIT {
             Awaitility.await("a checkpoint that fails")
                     .until(() -> cluster.node(1).metrics().checkpointsFailed() > before.checkpointsFailed());
             // It serves, as a leader too, which needs its log.
-            cluster.node(0).cluster().transferLeadership(0, "n1", Duration.ofSeconds(10));
+            cluster.node(0).admin().transferLeadership(0, "n1", Duration.ofSeconds(10));
             for (int i = 0; i < 3; i++, puts++) {
                 cluster.store(1).put(key(puts), value(puts));
                 assertThat(cluster.store(1).get(key(puts)).orElseThrow().value())
@@ -213,7 +214,7 @@ final class DiskFullIT {
             cluster.crash(1);
             cluster.restart(1);
             cluster.awaitReady();
-            cluster.node(0).cluster().transferLeadership(0, "n1", Duration.ofSeconds(10));
+            cluster.node(0).admin().transferLeadership(0, "n1", Duration.ofSeconds(10));
             for (int i = puts - KEYS; i < puts; i++) {
                 assertThat(cluster.store(1).get(key(i)).orElseThrow().value())
                         .as("put %d", i)

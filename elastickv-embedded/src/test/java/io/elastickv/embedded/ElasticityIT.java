@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes join, leave and are lost; shards split and merge: all by the cluster itself, under load. */
+@SuppressWarnings("deprecation") // calls as programs of the first release do
 final class ElasticityIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -113,7 +114,7 @@ final class ElasticityIT {
                 fourth.store().put(key, key);
                 assertThat(cluster.store(2).get(key)).isPresent();
 
-                fourth.cluster().drainNode("n9", PATIENCE);
+                fourth.admin().drainNode("n9", PATIENCE);
                 assertThat(replicas(view)).doesNotContainKey("n9");
                 await(
                         "n9 is forgotten",

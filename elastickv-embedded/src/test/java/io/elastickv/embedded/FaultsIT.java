@@ -32,6 +32,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** What callers are promised while nodes crash and networks fail. One cluster for all tests: each leaves it whole. */
+@SuppressWarnings("deprecation") // calls as programs of the first release do
 final class FaultsIT {
 
     private static final int SHARDS = 4;
@@ -119,7 +120,7 @@ final class FaultsIT {
 
     private static void transferQuietly(int shard, int to) {
         try {
-            cluster.node(to).cluster().transferLeadership(shard, LocalCluster.nameOf(to), Duration.ofSeconds(2));
+            cluster.node(to).admin().transferLeadership(shard, LocalCluster.nameOf(to), Duration.ofSeconds(2));
         } catch (UnavailableException e) {
             System.out.println("no transfer: " + e.getMessage());
         }
@@ -282,7 +283,7 @@ final class FaultsIT {
 
     private static void transfer(int shard, int to) {
         String name = LocalCluster.nameOf(to);
-        cluster.node(0).cluster().transferLeadership(shard, name, Duration.ofSeconds(10));
+        cluster.node(0).admin().transferLeadership(shard, name, Duration.ofSeconds(10));
         Awaitility.await()
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> cluster.leaderOf(shard).equals(Optional.of(name)));
@@ -297,7 +298,7 @@ final class FaultsIT {
         int other = otherThan(leader);
         assertThat(read(cluster.store(other), b("{key}2"))).isEqualTo("v");
         assertThat(cluster.store(other)
-                        .describe(b("{key}2"))
+                        .metadata(b("{key}2"))
                         .orElseThrow()
                         .timeToLive()
                         .orElseThrow())
@@ -352,9 +353,9 @@ final class FaultsIT {
         cluster.restart(2);
         Awaitility.await().until(() -> heard.contains("joined n2"));
         cluster.node(1).cluster().removeListener(listener);
-        assertThatThrownBy(() -> cluster.node(0).cluster().transferLeadership(shard, "stranger", Duration.ofSeconds(1)))
+        assertThatThrownBy(() -> cluster.node(0).admin().transferLeadership(shard, "stranger", Duration.ofSeconds(1)))
                 .isInstanceOf(InvalidRequestException.class);
-        assertThatThrownBy(() -> cluster.node(0).cluster().transferLeadership(99, "n1", Duration.ofSeconds(1)))
+        assertThatThrownBy(() -> cluster.node(0).admin().transferLeadership(99, "n1", Duration.ofSeconds(1)))
                 .isInstanceOf(InvalidRequestException.class);
     }
 
@@ -363,7 +364,7 @@ final class FaultsIT {
         int shard = cluster.shardOf(KEY);
         transfer(shard, 0);
         cluster.isolate(2);
-        assertThatThrownBy(() -> cluster.node(0).cluster().transferLeadership(shard, "n2", Duration.ofSeconds(1)))
+        assertThatThrownBy(() -> cluster.node(0).admin().transferLeadership(shard, "n2", Duration.ofSeconds(1)))
                 .isInstanceOf(UnavailableException.class);
         cluster.store(0).put(KEY, b("still served"));
         assertThat(read(cluster.store(1), KEY)).isEqualTo("still served");

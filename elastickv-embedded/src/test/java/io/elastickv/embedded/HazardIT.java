@@ -119,7 +119,7 @@ final class HazardIT {
 
     private static void transferQuietly(int to) {
         try {
-            cluster.node(to).cluster().transferLeadership(0, LocalCluster.nameOf(to), Duration.ofSeconds(2));
+            cluster.node(to).admin().transferLeadership(0, LocalCluster.nameOf(to), Duration.ofSeconds(2));
         } catch (ElastickvException e) {
             // The test is about reads, whoever leads.
         }

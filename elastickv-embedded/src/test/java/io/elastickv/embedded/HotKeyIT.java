@@ -27,6 +27,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** One key takes nine of ten reads of a client that has no replica: no split, but its replicas share the reads. */
+@SuppressWarnings("deprecation") // calls as programs of the first release do
 final class HotKeyIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(40);

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Nodes that are closed while others call the shards that they lead. */
 @Tag("slow")
+@SuppressWarnings("deprecation") // calls as programs of the first release do
 class LeavingIT {
 
     private static final int CALLERS = 8;

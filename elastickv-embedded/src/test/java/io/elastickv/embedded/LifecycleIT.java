@@ -113,7 +113,7 @@ final class LifecycleIT {
             ElastickvNode back = cluster.restart(2);
             Awaitility.await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
                 for (int shard = 0; shard < 2; shard++) {
-                    assertThat(cluster.node(0).cluster().replication(shard, Duration.ofSeconds(2)))
+                    assertThat(cluster.node(0).cluster().replicas(shard, Duration.ofSeconds(2)))
                             .allSatisfy(replica -> assertThat(replica.lag()).isZero());
                 }
             });
@@ -170,8 +170,8 @@ final class LifecycleIT {
             one.awaitReady(Duration.ofSeconds(30));
             assertThat(two.store().withTimeout(Duration.ofSeconds(20)).get(b("k")))
                     .isPresent();
-            one.cluster().setReplicationFactor(1, Duration.ofSeconds(60));
-            one.cluster().drainNode("second", Duration.ofSeconds(60));
+            one.admin().setReplicationFactor(1, Duration.ofSeconds(60));
+            one.admin().drainNode("second", Duration.ofSeconds(60));
         }
         // It is alone again, and would go on alone if it were told to join others.
         assertThatThrownBy(() -> first.join("127.0.0.1:" + ports.get(2)).start())

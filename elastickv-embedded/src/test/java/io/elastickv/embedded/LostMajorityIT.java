@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Two of three nodes lose their data, and an operator lets the cluster go on from the last one. */
+@SuppressWarnings("deprecation") // calls as programs of the first release do
 class LostMajorityIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

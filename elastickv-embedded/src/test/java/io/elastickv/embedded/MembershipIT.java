@@ -38,6 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicas that come and go, and members that lose their directories, under load and faults. */
+@SuppressWarnings("deprecation") // calls as programs of the first release do
 final class MembershipIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -82,7 +83,7 @@ final class MembershipIT {
                     .ignoreExceptionsMatching(e -> e instanceof ElastickvException)
                     .untilAsserted(() -> {
                         List<ReplicaInfo> replication =
-                                cluster.running().get(0).cluster().replication(number, Duration.ofSeconds(5));
+                                cluster.running().get(0).cluster().replicas(number, Duration.ofSeconds(5));
                         assertThat(replication).hasSize(copies).allSatisfy(replica -> {
                             assertThat(replica.voter()).isTrue();
                             assertThat(replica.lag()).isZero();
@@ -325,12 +326,12 @@ final class MembershipIT {
                 // Whatever was begun comes to its end.
                 Awaitility.await()
                         .atMost(PATIENCE)
-                        .untilAsserted(() -> assertThat(view(cluster, 0).replication(number, Duration.ofSeconds(5)))
+                        .untilAsserted(() -> assertThat(view(cluster, 0).replicas(number, Duration.ofSeconds(5)))
                                 .allSatisfy(replica -> {
                                     assertThat(replica.voter()).isTrue();
                                     assertThat(replica.lag()).isZero();
                                 }));
-                Set<String> members = view(cluster, 0).replication(shard, Duration.ofSeconds(5)).stream()
+                Set<String> members = view(cluster, 0).replicas(shard, Duration.ofSeconds(5)).stream()
                         .map(ReplicaInfo::node)
                         .collect(Collectors.toSet());
                 awaitReplicas(cluster, shard, members.toArray(new String[0]));

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Somebody starts a node under a name that is taken, by mistake: the one that has it serves on, and all others with it. */
+@SuppressWarnings("deprecation") // calls as programs of the first release do
 final class NameOfAnotherIT {
 
     /** Five times what it takes to notice that a node is silent. */

@@ -92,7 +92,7 @@ final class Nemesis {
 
     private void transfer(int shard, int to, int through) {
         try {
-            cluster.node(through).cluster().transferLeadership(shard, LocalCluster.nameOf(to), Duration.ofMillis(500));
+            cluster.node(through).admin().transferLeadership(shard, LocalCluster.nameOf(to), Duration.ofMillis(500));
         } catch (ElastickvException e) {
             log.add("... which did not happen: " + e.getMessage());
         }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded;
 
 import io.elastickv.api.Automation;
+import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.InvalidRequestException;
@@ -80,6 +81,10 @@ final class OperationCrashRig implements AutoCloseable {
         return cluster.client().cluster();
     }
 
+    ClusterAdmin admin() {
+        return cluster.client().admin();
+    }
+
     /** What the cluster would do next, and what not and why; for messages. */
     String plan() {
         try {
@@ -90,7 +95,7 @@ final class OperationCrashRig implements AutoCloseable {
     }
 
     void automation(Automation automation) {
-        client().setAutomation(automation, PATIENCE);
+        admin().setAutomation(automation, PATIENCE);
     }
 
     static void await(String what, BooleanSupplier condition) {
@@ -239,7 +244,7 @@ final class OperationCrashRig implements AutoCloseable {
     /** Has the node that has joined leave again, in good order. */
     void leave() {
         automation(Automation.REPAIRS);
-        client().drainNode(joinedName(), PATIENCE);
+        admin().drainNode(joinedName(), PATIENCE);
         await("the node has left", () -> !isMember(joinedName()));
         forgetLeft();
     }

@@ -149,22 +149,22 @@ final class OperationScenario {
                 }),
                 asked("move a follower", 3, rig -> {
                     ShardInfo shard = rig.shard();
-                    rig.client().moveReplica(shard.id(), rig.followerOf(shard), rig.freeOf(shard), TIMEOUT);
+                    rig.admin().moveReplica(shard.id(), rig.followerOf(shard), rig.freeOf(shard), TIMEOUT);
                 }),
                 asked("move the leader", 3, rig -> {
                     ShardInfo shard = rig.shard();
-                    rig.client().moveReplica(shard.id(), shard.leader().orElseThrow(), rig.freeOf(shard), TIMEOUT);
+                    rig.admin().moveReplica(shard.id(), shard.leader().orElseThrow(), rig.freeOf(shard), TIMEOUT);
                 }),
                 replace(),
                 moveToAStuckNode(),
                 asked("transfer", 2, rig -> {
                     ShardInfo shard = rig.shard();
-                    rig.client().transferLeadership(shard.id(), rig.followerOf(shard), TIMEOUT);
+                    rig.admin().transferLeadership(shard.id(), rig.followerOf(shard), TIMEOUT);
                 }),
                 asked("split", 2, rig -> {
                             ShardInfo shard = rig.anyOf(wide(rig));
                             int first = shard.slots().get(0).first();
-                            rig.client()
+                            rig.admin()
                                     .splitShard(
                                             shard.id(),
                                             first + shard.slots().get(0).size() / 2,
@@ -183,7 +183,7 @@ final class OperationScenario {
                 asked(
                                 "merge",
                                 6,
-                                rig -> rig.client()
+                                rig -> rig.admin()
                                         .mergeShards(
                                                 rig.client().shards().get(0).id(), TIMEOUT))
                         .after(OperationScenario::haveANarrowShard),
@@ -212,14 +212,14 @@ final class OperationScenario {
                         2,
                         rig -> rig.begin(
                                 new Operation.RemoveReplica(Catalog.GROUP, CATALOG_EPOCH, rig.catalogLeader()))),
-                asked("more replicas", 3, rig -> rig.client().setReplicationFactor(4, TIMEOUT))
+                asked("more replicas", 3, rig -> rig.admin().setReplicationFactor(4, TIMEOUT))
                         .after(rig -> rig.automation(Automation.REPAIRS))
                         .until(rig -> haveReplicas(rig, 4))
-                        .then(rig -> rig.client().setReplicationFactor(3, TIMEOUT)),
-                asked("fewer replicas", 3, rig -> rig.client().setReplicationFactor(3, TIMEOUT))
+                        .then(rig -> rig.admin().setReplicationFactor(3, TIMEOUT)),
+                asked("fewer replicas", 3, rig -> rig.admin().setReplicationFactor(3, TIMEOUT))
                         .after(rig -> {
                             rig.automation(Automation.REPAIRS);
-                            rig.client().setReplicationFactor(4, TIMEOUT);
+                            rig.admin().setReplicationFactor(4, TIMEOUT);
                             OperationCrashRig.await("four replicas", () -> haveReplicas(rig, 4) && isQuiet(rig));
                         })
                         .until(rig -> haveReplicas(rig, 3)));
@@ -262,14 +262,14 @@ final class OperationScenario {
 
     private static void haveFewShards(OperationCrashRig rig) {
         while (rig.client().shards().size() > MOST_SHARDS) {
-            rig.client().mergeShards(rig.client().shards().get(0).id(), TIMEOUT);
+            rig.admin().mergeShards(rig.client().shards().get(0).id(), TIMEOUT);
         }
     }
 
     private static void haveSomeShards(OperationCrashRig rig) {
         while (rig.client().shards().size() < 3) {
             ShardInfo shard = wide(rig).get(0);
-            rig.client()
+            rig.admin()
                     .splitShard(
                             shard.id(),
                             shard.slots().get(0).first() + shard.slots().get(0).size() / 2,
@@ -279,9 +279,9 @@ final class OperationScenario {
 
     private static void haveANarrowShard(OperationCrashRig rig) {
         while (rig.client().shards().size() > 1) {
-            rig.client().mergeShards(rig.client().shards().get(0).id(), TIMEOUT);
+            rig.admin().mergeShards(rig.client().shards().get(0).id(), TIMEOUT);
         }
-        rig.client().splitShard(rig.client().shards().get(0).id(), KeySlot.COUNT - NARROW, TIMEOUT);
+        rig.admin().splitShard(rig.client().shards().get(0).id(), KeySlot.COUNT - NARROW, TIMEOUT);
     }
 
     /** Another one than the one that is going to die over the operation. */
@@ -334,7 +334,7 @@ final class OperationScenario {
         scenario[0] = asked(
                         name,
                         6,
-                        rig -> rig.client()
+                        rig -> rig.admin()
                                 .mergeShards(rig.client().shards().get(0).id(), TIMEOUT))
                 .after(rig -> {
                     shards.accept(rig);
@@ -355,11 +355,11 @@ final class OperationScenario {
         scenario[0] = asked(
                         "merge while a majority is away",
                         6,
-                        rig -> rig.client()
+                        rig -> rig.admin()
                                 .mergeShards(rig.client().shards().get(0).id(), TIMEOUT))
                 .after(rig -> {
                     while (rig.client().shards().size() > 2) { // the right one must take more than one piece
-                        rig.client().mergeShards(rig.client().shards().get(1).id(), TIMEOUT);
+                        rig.admin().mergeShards(rig.client().shards().get(1).id(), TIMEOUT);
                     }
                     rig.shard();
                     String driver = rig.catalogLeader();
@@ -385,7 +385,7 @@ final class OperationScenario {
                 String from = rig.anyOf(replicas.stream()
                         .filter(other -> !nodes.contains(other))
                         .toList());
-                rig.client().moveReplica(id, from, node, TIMEOUT);
+                rig.admin().moveReplica(id, from, node, TIMEOUT);
             }
         }
     }
@@ -400,7 +400,7 @@ final class OperationScenario {
     }
 
     private static OperationScenario drain() {
-        return new OperationScenario("drain", 6, rig -> rig.client().drainNode(rig.joinedName(), TIMEOUT))
+        return new OperationScenario("drain", 6, rig -> rig.admin().drainNode(rig.joinedName(), TIMEOUT))
                 .after(rig -> {
                     joinAndFill(rig);
                     rig.automation(Automation.REPAIRS);
@@ -415,7 +415,7 @@ final class OperationScenario {
         OperationCrashRig.await("it has a replica", () -> {
             ShardInfo shard = rig.shard();
             try {
-                rig.client().moveReplica(shard.id(), rig.followerOf(shard), rig.joinedName(), TIMEOUT);
+                rig.admin().moveReplica(shard.id(), rig.followerOf(shard), rig.joinedName(), TIMEOUT);
                 return true;
             } catch (UnavailableException e) {
                 return false; // on a busy machine a move may take too long, and is undone
@@ -425,7 +425,7 @@ final class OperationScenario {
 
     /** The node that drains leads the catalog, so hands over what drives its own drain. */
     private static OperationScenario drainTheDriver() {
-        return new OperationScenario("drain the driver", 6, rig -> rig.client().drainNode(rig.joinedName(), TIMEOUT))
+        return new OperationScenario("drain the driver", 6, rig -> rig.admin().drainNode(rig.joinedName(), TIMEOUT))
                 .after(rig -> {
                     joinAndFill(rig);
                     rig.begin(new Operation.MoveReplica(

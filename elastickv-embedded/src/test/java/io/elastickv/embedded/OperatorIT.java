@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * merged and moved, the replication factor changes. Each must be done in time, whatever came before.
  */
 @Tag("soak")
+@SuppressWarnings("deprecation") // calls as programs of the first release do
 final class OperatorIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

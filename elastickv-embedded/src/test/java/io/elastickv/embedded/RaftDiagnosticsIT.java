@@ -70,7 +70,7 @@ class RaftDiagnosticsIT {
             assertThatThrownBy(() -> SERVER.invoke(name, "snapshot", null, null))
                     .isInstanceOf(JMException.class);
 
-            node.cluster().mergeShards(0, PATIENCE);
+            node.admin().mergeShards(0, PATIENCE);
             await().untilAsserted(() -> assertThat(beans("shard-1")).isEmpty());
         }
         assertThat(beans("*")).isEmpty();

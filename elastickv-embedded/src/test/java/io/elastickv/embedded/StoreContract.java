@@ -33,8 +33,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -204,7 +206,7 @@ abstract class StoreContract {
         Awaitility.await().until(() -> three.get(key).isEmpty());
         assertThat(two.increment(key, 1, Expiry.after(Duration.ofHours(1)))).isEqualTo(1);
         assertThat(one.increment(key, 1, Expiry.after(Duration.ofSeconds(1)))).isEqualTo(2);
-        assertThat(three.describe(key).orElseThrow().timeToLive().orElseThrow())
+        assertThat(three.metadata(key).orElseThrow().timeToLive().orElseThrow())
                 .as("that of its making stays")
                 .isBetween(Duration.ofMinutes(59), Duration.ofHours(1));
     }
@@ -243,14 +245,14 @@ abstract class StoreContract {
         Bytes key = b("k");
         one.put(key, b("a"), PutOptions.defaults().expireAfter(Duration.ofMillis(400)));
         assertThat(two.get(key).orElseThrow().expiresAt()).isPresent();
-        assertThat(two.describe(key).orElseThrow().timeToLive().orElseThrow())
+        assertThat(two.metadata(key).orElseThrow().timeToLive().orElseThrow())
                 .isBetween(Duration.ofMillis(1), Duration.ofMillis(400));
         Awaitility.await()
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> three.get(key).isEmpty());
         for (int i = 0; i < 3; i++) {
             assertThat(cluster.store(i).get(key)).isEmpty();
-            assertThat(cluster.store(i).describe(key)).isEmpty();
+            assertThat(cluster.store(i).metadata(key)).isEmpty();
         }
         assertThat(two.compareAndSet(key, b("a"), b("x")).applied()).isFalse();
         assertThat(two.delete(key)).isFalse();
@@ -282,7 +284,7 @@ abstract class StoreContract {
         Bytes key = b("k");
         assertThat(one.expire(key, Duration.ofHours(1))).isFalse();
         one.put(key, b("a"));
-        assertThat(one.persist(key)).isFalse();
+        assertThat(one.removeExpiry(key)).isFalse();
         assertThat(two.expire(key, Duration.ofHours(1))).isTrue();
         assertThat(three.expire(key, Expiry.after(Duration.ofHours(2)), ExpiryCondition.IF_NONE))
                 .isFalse();
@@ -292,13 +294,13 @@ abstract class StoreContract {
                 .isTrue();
         assertThat(one.increment(b("n"), 1)).isEqualTo(1);
         assertThat(one.compareAndSet(key, b("a"), b("b")).applied()).isTrue();
-        KeyInfo info = two.describe(key).orElseThrow();
+        KeyInfo info = two.metadata(key).orElseThrow();
         assertThat(info.timeToLive().orElseThrow()).isGreaterThan(Duration.ofMinutes(90));
         assertThat(info.valueLength()).isEqualTo(1);
         one.put(key, b("c"), PutOptions.defaults().expiry(Expiry.keep()));
-        assertThat(two.describe(key).orElseThrow().timeToLive()).isPresent();
-        assertThat(three.persist(key)).isTrue();
-        assertThat(one.describe(key).orElseThrow().timeToLive()).isEmpty();
+        assertThat(two.metadata(key).orElseThrow().timeToLive()).isPresent();
+        assertThat(three.removeExpiry(key)).isTrue();
+        assertThat(one.metadata(key).orElseThrow().timeToLive()).isEmpty();
         one.expire(key, Duration.ofHours(1));
         two.put(key, b("d"));
         assertThat(three.get(key).orElseThrow().expiresAt()).isEmpty();
@@ -377,7 +379,7 @@ abstract class StoreContract {
                     .orElseThrow();
             assertThat(read.value().equals(Bytes.copyOf(value))).isTrue();
         }
-        assertThat(two.describe(Bytes.copyOf(key)).orElseThrow().valueLength()).isEqualTo(value.length);
+        assertThat(two.metadata(Bytes.copyOf(key)).orElseThrow().valueLength()).isEqualTo(value.length);
         one.delete(Bytes.copyOf(key));
 
         byte[] all = new byte[256];
@@ -426,8 +428,8 @@ abstract class StoreContract {
         assertInvalid(Reason.INVALID_ARGUMENT, () -> one.put(b("k"), longValue));
         assertInvalid(Reason.INVALID_ARGUMENT, () -> one.scan(ScanCursor.START, 0));
         assertInvalid(Reason.INVALID_ARGUMENT, () -> one.scan(ScanCursor.START, 10_001));
-        assertInvalid(Reason.INVALID_ARGUMENT, () -> one.sizeOfSlot(KeySlot.COUNT));
-        assertInvalid(Reason.INVALID_ARGUMENT, () -> one.keysOfSlot(-1, 1));
+        assertInvalid(Reason.INVALID_ARGUMENT, () -> one.slot(KeySlot.COUNT).size());
+        assertInvalid(Reason.INVALID_ARGUMENT, () -> one.slot(-1).keys(1));
         assertInvalid(Reason.INVALID_ARGUMENT, () -> one.execute(Batch.builder().build()));
         assertThatThrownBy(() -> one.withTimeout(Duration.ZERO)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> one.async().put(longKey, b("v")).get())
@@ -448,9 +450,9 @@ abstract class StoreContract {
         keys.forEach(key -> two.put(key, b("v")));
         assertThat(three.size()).isEqualTo(302);
         int slot = KeySlot.of(b("{s}"));
-        assertThat(one.sizeOfSlot(slot)).isEqualTo(2);
-        assertThat(two.keysOfSlot(slot, 10)).containsExactlyInAnyOrder(b("{s}1"), b("{s}2"));
-        assertThat(two.keysOfSlot(slot, 1)).hasSize(1);
+        assertThat(one.slot(slot).size()).isEqualTo(2);
+        assertThat(two.slot(slot).keys(10)).containsExactlyInAnyOrder(b("{s}1"), b("{s}2"));
+        assertThat(two.slot(slot).keys(1)).hasSize(1);
         assertThat(keys)
                 .contains(one.randomKey().orElseThrow(), three.randomKey().orElseThrow());
         two.clear();
@@ -535,7 +537,7 @@ abstract class StoreContract {
         one.put(b("k"), b("v"));
         int shard = cluster.shardOf(b("k"));
         Awaitility.await().untilAsserted(() -> {
-            var replicas = cluster.node(2).cluster().replication(shard, Duration.ofSeconds(5));
+            var replicas = cluster.node(2).cluster().replicas(shard, Duration.ofSeconds(5));
             assertThat(replicas)
                     .hasSize(3)
                     .allSatisfy(replica -> assertThat(replica.lag()).isZero());
@@ -571,5 +573,23 @@ abstract class StoreContract {
             assertThat(view.attribute("n1", "redis")).isEmpty();
         }
         assertInvalid(Reason.INVALID_ARGUMENT, () -> cluster.node(0).cluster().setAttribute("a", "x".repeat(257)));
+    }
+
+    @Test
+    void keysGoesThroughAllPagesAndShardsEachTime() {
+        assertThat(one.keys()).isEmpty();
+        Map<Bytes, Bytes> entries = new HashMap<>();
+        for (int i = 0; i < 2_500; i++) {
+            entries.put(b(i % 2 == 0 ? "key" + i : "{one slot}" + i), b("v"));
+        }
+        one.putAll(entries);
+        Iterable<Bytes> keys = two.keys();
+        for (int pass = 0; pass < 2; pass++) {
+            Set<Bytes> seen = new HashSet<>();
+            Iterator<Bytes> iterator = keys.iterator();
+            iterator.forEachRemaining(seen::add);
+            assertThat(seen).isEqualTo(entries.keySet());
+            assertThatThrownBy(iterator::next).isInstanceOf(NoSuchElementException.class);
+        }
     }
 }

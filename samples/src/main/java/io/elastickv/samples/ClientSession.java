@@ -1,6 +1,7 @@
 package io.elastickv.samples;
 
 import io.elastickv.api.Backups;
+import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
@@ -58,6 +59,15 @@ final class ClientSession implements AutoCloseable {
      * @throws UnavailableException if no member answered in time
      */
     ClusterView cluster() {
+        return readyNode().cluster();
+    }
+
+    /** Waits as {@link #cluster} does. */
+    ClusterAdmin admin() {
+        return readyNode().admin();
+    }
+
+    private ElastickvNode readyNode() {
         ElastickvNode joined = node();
         try {
             joined.awaitReady(timeout());
@@ -67,7 +77,7 @@ final class ClientSession implements AutoCloseable {
             }
             err.println("warning: " + CommandLines.firstLine(e));
         }
-        return joined.cluster();
+        return joined;
     }
 
     private ElastickvNode node() {

@@ -1,6 +1,6 @@
 package io.elastickv.samples;
 
-import io.elastickv.api.ClusterEvents;
+import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.redis.RedisAdapter;
@@ -79,10 +79,9 @@ final class DemoCluster implements AutoCloseable {
             throw new StartException("node " + settings.name() + ": " + e.getMessage(), e);
         }
         resources.add(node);
-        node.cluster().addListener(new ClusterEvents() {
-            @Override
-            public void nodeFailed(String reason) {
-                failure.complete("node " + settings.name() + " has stopped serving: " + reason);
+        node.cluster().subscribe(event -> {
+            if (event instanceof ClusterEvent.NodeFailed stopped) {
+                failure.complete("node " + settings.name() + " has stopped serving: " + stopped.reason());
             }
         });
         return node;

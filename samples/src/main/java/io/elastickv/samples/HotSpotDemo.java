@@ -5,6 +5,7 @@ import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NodeInfo;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.LoadSpreading;
@@ -138,7 +139,7 @@ public final class HotSpotDemo implements Callable<Integer> {
                     .storageless()
                     .start()) {
                 client.awaitReady(TIMEOUT);
-                return run(client.cluster(), List.of(client.asyncStore()));
+                return run(client, List.of(client.asyncStore()));
             }
         }
         try (LocalNodes nodes = new LocalNodes(port, 8, storage)) {
@@ -146,15 +147,16 @@ public final class HotSpotDemo implements Callable<Integer> {
                     + "whenever it is uneven, not only when one is short of them");
             nodes.spreadLoad(LoadSpreading.WHEN_UNEVEN);
             nodes.form(NODES);
-            return run(nodes.any().cluster(), nodes.stores());
+            return run(nodes.any(), nodes.stores());
         }
     }
 
-    private int run(ClusterView cluster, List<AsyncKeyValueStore> stores) throws InterruptedException, IOException {
+    private int run(ElastickvNode node, List<AsyncKeyValueStore> stores) throws InterruptedException, IOException {
+        ClusterView cluster = node.cluster();
         Recorder recorder = new Recorder(
                 () -> cluster,
                 "Hot spots on "
-                        + cluster.nodes().stream().filter(node -> node.member()).count() + " nodes",
+                        + cluster.nodes().stream().filter(NodeInfo::member).count() + " nodes",
                 "storm",
                 "when",
                 "ops/s",
@@ -167,18 +169,18 @@ public final class HotSpotDemo implements Callable<Integer> {
         ShardInfo first = shards.get(0);
         Automation before = cluster.automation();
         // A cluster that is not only ours must not stay without automation when the demo is interrupted.
-        Thread restore = new Thread(() -> cluster.setAutomation(before, TIMEOUT), "elastickv-hotspot-shutdown");
+        Thread restore = new Thread(() -> node.admin().setAutomation(before, TIMEOUT), "elastickv-hotspot-shutdown");
         Runtime.getRuntime().addShutdownHook(restore);
         long failed;
         try {
             failed = storm(
-                    cluster,
+                    node,
                     recorder,
                     "Zipf " + EXPONENT + " in shard " + first.id(),
                     new Storm(stores, Storm.keysIn(first::owns, KEYS), Storm.zipf(KEYS, EXPONENT), reads / 100.0));
             int slot = slotInTheMiddle(shards.get(shards.size() / 2));
             failed += storm(
-                    cluster,
+                    node,
                     recorder,
                     Math.round(100 * PART_OF_ONE_SLOT) + " % in slot " + slot,
                     new Storm(
@@ -188,7 +190,7 @@ public final class HotSpotDemo implements Callable<Integer> {
                             reads / 100.0));
         } finally {
             try {
-                cluster.setAutomation(before, TIMEOUT);
+                node.admin().setAutomation(before, TIMEOUT);
             } finally {
                 Runtime.getRuntime().removeShutdownHook(restore);
             }
@@ -213,15 +215,16 @@ public final class HotSpotDemo implements Callable<Integer> {
         return (shard.slots().get(0).first() + shard.slots().get(0).last()) / 2;
     }
 
-    private long storm(ClusterView cluster, Recorder recorder, String name, Storm storm) throws InterruptedException {
-        cluster.setAutomation(Automation.OFF, TIMEOUT);
+    private long storm(ElastickvNode node, Recorder recorder, String name, Storm storm) throws InterruptedException {
+        ClusterView cluster = node.cluster();
+        node.admin().setAutomation(Automation.OFF, TIMEOUT);
         storm.fill();
         out.println("storm: " + name);
         recorder.mark("storm: " + name + ", nothing may be done about it");
         storm.outstanding(outstanding);
         watch(recorder, storm, Duration.ofSeconds(4), false); // warm
         measured(recorder, name, "before", storm);
-        cluster.setAutomation(Automation.ALL, TIMEOUT);
+        node.admin().setAutomation(Automation.ALL, TIMEOUT);
         Instant allowed = Instant.now();
         recorder.mark("automation on");
         Storm.Counts counts = storm.counts();

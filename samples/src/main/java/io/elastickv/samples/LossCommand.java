@@ -1,6 +1,5 @@
 package io.elastickv.samples;
 
-import io.elastickv.api.ClusterView;
 import io.elastickv.api.LostMajority;
 import java.util.List;
 import java.util.Set;
@@ -40,10 +39,11 @@ final class LossCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        ClusterView cluster = session.cluster();
+
         Set<String> lost = new TreeSet<>(lostNodes);
-        List<LostMajority> groups =
-                accept ? cluster.goOnWithout(lost, waiting.atMost()) : cluster.lostMajorities(lost, waiting.atMost());
+        List<LostMajority> groups = accept
+                ? session.admin().goOnWithout(lost, waiting.atMost())
+                : session.cluster().lostMajorities(lost, waiting.atMost());
         groups.forEach(group -> session.out().println(group.loss()));
         if (groups.isEmpty()) {
             session.out().println("no shard has lost a majority of its replicas");

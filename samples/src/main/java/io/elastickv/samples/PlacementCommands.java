@@ -89,11 +89,11 @@ final class PlacementCommands {
         @Override
         public Integer call() {
             if (cancel) {
-                session.cluster().cancelDrain(node, waiting.atMost());
+                session.admin().cancelDrain(node, waiting.atMost());
                 session.out().println("node " + node + " stays");
                 return ExitCode.OK;
             }
-            session.cluster().drainNode(node, waiting.atMost());
+            session.admin().drainNode(node, waiting.atMost());
             session.out().println("node " + node + " has no replica any more and may be stopped");
             return ExitCode.OK;
         }
@@ -122,7 +122,7 @@ final class PlacementCommands {
 
         @Override
         public Integer call() {
-            int child = session.cluster().splitShard(shard, slot, waiting.atMost());
+            int child = session.admin().splitShard(shard, slot, waiting.atMost());
             session.out().println("shard " + child + " has the slots of shard " + shard + " from " + slot + " on");
             return ExitCode.OK;
         }
@@ -148,7 +148,7 @@ final class PlacementCommands {
 
         @Override
         public Integer call() {
-            session.cluster().mergeShards(shard, waiting.atMost());
+            session.admin().mergeShards(shard, waiting.atMost());
             session.out().println("shard " + shard + " has the slots of the shard that followed it");
             return ExitCode.OK;
         }
@@ -180,7 +180,7 @@ final class PlacementCommands {
 
         @Override
         public Integer call() {
-            session.cluster().moveReplica(shard, from, to, waiting.atMost());
+            session.admin().moveReplica(shard, from, to, waiting.atMost());
             session.out().println("shard " + shard + " has a replica on " + to + " in place of that on " + from);
             return ExitCode.OK;
         }
@@ -218,7 +218,7 @@ final class PlacementCommands {
 
         @Override
         public Integer call() {
-            session.cluster().setAutomation(choice.automation, session.timeout());
+            session.admin().setAutomation(choice.automation, session.timeout());
             session.out().println("automation " + Figures.word(choice.automation));
             return ExitCode.OK;
         }
@@ -242,7 +242,7 @@ final class PlacementCommands {
 
         @Override
         public Integer call() {
-            session.cluster().setReplicationFactor(replicas, session.timeout());
+            session.admin().setReplicationFactor(replicas, session.timeout());
             session.out().println("replication factor " + replicas);
             return ExitCode.OK;
         }

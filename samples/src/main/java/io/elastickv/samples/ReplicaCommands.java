@@ -33,7 +33,7 @@ final class ReplicaCommands {
 
         @Override
         public Integer call() {
-            session.cluster().addReplica(shard, node, waiting.atMost());
+            session.admin().addReplica(shard, node, waiting.atMost());
             session.out().println("shard " + shard + " has a replica on " + node);
             return ExitCode.OK;
         }
@@ -62,7 +62,7 @@ final class ReplicaCommands {
 
         @Override
         public Integer call() {
-            session.cluster().removeReplica(shard, node, waiting.atMost());
+            session.admin().removeReplica(shard, node, waiting.atMost());
             session.out().println("shard " + shard + " has no replica on " + node);
             return ExitCode.OK;
         }

@@ -132,7 +132,7 @@ public final class ScalingDemo implements Callable<Integer> {
 
     private int run(LocalNodes nodes, ElastickvNode client, Recorder recorder) throws Exception {
         ClusterView cluster = client.cluster();
-        cluster.setAutomation(Automation.ALL, TIMEOUT);
+        client.admin().setAutomation(Automation.ALL, TIMEOUT);
         Storm storm =
                 new Storm(List.of(client.asyncStore()), Storm.keysIn(any -> true, KEYS), Storm.uniform(KEYS), 0.5);
         storm.fill();

@@ -178,7 +178,7 @@ final class StatusCommand implements Callable<Integer> {
             List<ReplicaInfo> known = new ArrayList<>();
             if (shard.leader().isPresent()) {
                 try {
-                    known.addAll(cluster.replication(shard.id(), session.timeout()));
+                    known.addAll(cluster.replicas(shard.id(), session.timeout()));
                 } catch (ElastickvException e) {
                     session.err().println("warning: " + CommandLines.firstLine(e));
                 }

@@ -227,21 +227,25 @@ public final class FakeCluster implements AutoCloseable {
                     .orElseThrow();
         }
 
+        @Deprecated
         @Override
         public List<ReplicaInfo> replication(int shardId, Duration timeout) {
             throw new UnsupportedOperationException("the adapter must not block");
         }
 
+        @Deprecated
         @Override
         public void transferLeadership(int shardId, String node, Duration timeout) {
             throw new UnsupportedOperationException("the adapter must not block");
         }
 
+        @Deprecated
         @Override
         public void addReplica(int shardId, String node, Duration timeout) {
             throw new UnsupportedOperationException("the adapter must not block");
         }
 
+        @Deprecated
         @Override
         public void removeReplica(int shardId, String node, Duration timeout) {
             throw new UnsupportedOperationException("the adapter must not block");
@@ -272,6 +276,7 @@ public final class FakeCluster implements AutoCloseable {
             return Automation.OFF;
         }
 
+        @Deprecated
         @Override
         public void setAutomation(Automation automation, Duration timeout) {
             throw new UnsupportedOperationException();
@@ -282,31 +287,37 @@ public final class FakeCluster implements AutoCloseable {
             return 0;
         }
 
+        @Deprecated
         @Override
         public void setReplicationFactor(int replicas, Duration timeout) {
             throw new UnsupportedOperationException();
         }
 
+        @Deprecated
         @Override
         public void drainNode(String target, Duration timeout) {
             throw new UnsupportedOperationException();
         }
 
+        @Deprecated
         @Override
         public void cancelDrain(String target, Duration timeout) {
             throw new UnsupportedOperationException();
         }
 
+        @Deprecated
         @Override
         public int splitShard(int shardId, int firstSlot, Duration timeout) {
             throw new UnsupportedOperationException();
         }
 
+        @Deprecated
         @Override
         public void mergeShards(int leftShardId, Duration timeout) {
             throw new UnsupportedOperationException();
         }
 
+        @Deprecated
         @Override
         public void moveReplica(int shardId, String from, String to, Duration timeout) {
             throw new UnsupportedOperationException();
@@ -317,9 +328,11 @@ public final class FakeCluster implements AutoCloseable {
             attributes.computeIfAbsent(name, key -> new ConcurrentHashMap<>()).put(attribute, value);
         }
 
+        @Deprecated
         @Override
         public void addListener(ClusterEvents listener) {}
 
+        @Deprecated
         @Override
         public void removeListener(ClusterEvents listener) {}
     }

@@ -64,6 +64,7 @@ final class FakeStore implements AsyncKeyValueStore {
         return get(key);
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<Optional<KeyInfo>> describe(Bytes key) {
         return run(() -> data.describe(key));
@@ -157,6 +158,7 @@ final class FakeStore implements AsyncKeyValueStore {
         return run(() -> data.expire(key, expiry, condition));
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<Boolean> persist(Bytes key) {
         return run(() -> data.persist(key));
@@ -198,11 +200,13 @@ final class FakeStore implements AsyncKeyValueStore {
         return run(data::size);
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<Long> sizeOfSlot(int slot) {
         return run(() -> (long) data.keysOfSlot(slot).size());
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<List<Bytes>> keysOfSlot(int slot, int limit) {
         return run(() -> data.keysOfSlot(slot).stream().limit(limit).toList());

@@ -1,6 +1,9 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.NodeInfo;
 import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.placement.Catalog;
 import io.elastickv.embedded.internal.placement.CatalogNode;
@@ -8,7 +11,6 @@ import io.elastickv.embedded.internal.placement.CatalogShard;
 import io.elastickv.embedded.internal.placement.CatalogState;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.placement.Member;
-import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.routing.Claim;
@@ -73,39 +75,38 @@ final class CatalogFollower implements CatalogMirror.Listener {
         members(before, after);
         tellOperations(before, after);
         if (before.revision() > 0) {
-            decisions(before, after).forEach(what -> events.fire(listener -> listener.decided(what)));
+            decisions(before, after).forEach(events::fire);
         }
     }
 
     /** What was decided that is no operation. */
-    static List<String> decisions(CatalogState before, CatalogState after) {
-        List<String> decisions = new ArrayList<>();
+    static List<ClusterEvent> decisions(CatalogState before, CatalogState after) {
+        List<ClusterEvent> decisions = new ArrayList<>();
         for (CatalogNode node : after.nodes().values()) {
             CatalogNode earlier = before.nodes().get(node.name());
             if (earlier == null) {
-                decisions.add("node " + node.name() + " joins at " + node.host() + ":" + node.port());
+                decisions.add(new ClusterEvent.MemberAdded(
+                        node.name(), node.toMember().address()));
             } else if (earlier.lifecycle() != node.lifecycle()) {
-                decisions.add("node " + node.name()
-                        + switch (node.lifecycle()) {
-                            case JOINING -> " joins";
-                            case ACTIVE ->
-                                earlier.lifecycle() == NodeState.Lifecycle.DRAINING ? " stays" : " has joined";
-                            case DRAINING -> " drains";
-                        });
+                decisions.add(new ClusterEvent.MemberLifecycleChanged(
+                        node.name(),
+                        NodeInfo.Lifecycle.valueOf(earlier.lifecycle().name()),
+                        NodeInfo.Lifecycle.valueOf(node.lifecycle().name())));
             }
         }
         for (String node : before.nodes().keySet()) {
             if (!after.nodes().containsKey(node)) {
-                decisions.add("node " + node + " is a member no more");
+                decisions.add(new ClusterEvent.MemberRemoved(node));
             }
         }
         if (before.settings().replicationFactor() != after.settings().replicationFactor()) {
-            decisions.add("each shard has " + after.settings().replicationFactor() + " replicas, it had "
-                    + before.settings().replicationFactor());
+            decisions.add(new ClusterEvent.ReplicationFactorChanged(
+                    before.settings().replicationFactor(), after.settings().replicationFactor()));
         }
         if (before.settings().automation() != after.settings().automation()) {
-            decisions.add("automation is " + after.settings().automation() + ", it was "
-                    + before.settings().automation());
+            decisions.add(new ClusterEvent.AutomationChanged(
+                    Automation.valueOf(before.settings().automation().name()),
+                    Automation.valueOf(after.settings().automation().name())));
         }
         return decisions;
     }
@@ -209,16 +210,16 @@ final class CatalogFollower implements CatalogMirror.Listener {
         }
         after.running().forEach((id, operation) -> {
             if (id >= before.nextOperation()) {
-                events.fire(listener -> listener.operationStarted(Operations.of(operation)));
+                events.fire(new ClusterEvent.OperationStarted(Operations.of(operation)));
             }
         });
         after.past().forEach(past -> {
             boolean known = before.past().stream().anyMatch(one -> one.id() == past.id());
             if (!known && past.id() >= before.nextOperation()) {
-                events.fire(listener -> listener.operationStarted(Operations.begun(past)));
+                events.fire(new ClusterEvent.OperationStarted(Operations.begun(past)));
             }
             if (!known) {
-                events.fire(listener -> listener.operationEnded(Operations.of(past)));
+                events.fire(new ClusterEvent.OperationEnded(Operations.of(past)));
             }
         });
     }

@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.Backups;
+import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
@@ -275,11 +277,11 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
         groups.peerReachable(peer, reachable);
         if (reachable) {
             tellStatusSoon();
-            events.fire(listener -> listener.nodeJoined(peer));
+            events.fire(new ClusterEvent.NodeReachable(peer));
         } else {
             clock.lost(peer);
             leaders.peerLost(peer);
-            events.fire(listener -> listener.nodeLeft(peer));
+            events.fire(new ClusterEvent.NodeUnreachable(peer));
         }
     }
 
@@ -314,7 +316,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
         admission.stop();
         router.shutDown("this node has stopped serving: " + reason);
         groups.end();
-        events.fire(listener -> listener.nodeFailed(reason));
+        events.fire(new ClusterEvent.NodeFailed(reason));
         lifecycle.settle();
         if (storage != null && storage.directory().layout() != null) {
             // The others take it for gone then, and replace its replicas after the grace period if nobody starts it
@@ -338,6 +340,11 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
     @Override
     public ClusterView cluster() {
         return view;
+    }
+
+    @Override
+    public ClusterAdmin admin() {
+        return view.admin();
     }
 
     @Override

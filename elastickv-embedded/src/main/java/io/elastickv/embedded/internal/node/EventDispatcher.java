@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.api.ClusterEvents;
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.ClusterListener;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -16,8 +17,8 @@ final class EventDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(EventDispatcher.class);
 
     private final Executor executor;
-    private final List<ClusterEvents> listeners = new CopyOnWriteArrayList<>();
-    private final MpscUnboundedAtomicArrayQueue<Consumer<ClusterEvents>> queue =
+    private final List<ClusterListener> listeners = new CopyOnWriteArrayList<>();
+    private final MpscUnboundedAtomicArrayQueue<Consumer<ClusterListener>> queue =
             new MpscUnboundedAtomicArrayQueue<>(64);
     private final AtomicInteger pending = new AtomicInteger();
 
@@ -25,24 +26,28 @@ final class EventDispatcher {
         this.executor = executor;
     }
 
-    void add(ClusterEvents listener) {
+    void add(ClusterListener listener) {
         listeners.add(listener);
     }
 
-    void remove(ClusterEvents listener) {
+    void remove(ClusterListener listener) {
         listeners.remove(listener);
     }
 
     /** Tells one listener alone, in turn with the other events. */
-    void fireTo(ClusterEvents listener, Consumer<ClusterEvents> event) {
-        fire(each -> {
+    void fireTo(ClusterListener listener, ClusterEvent event) {
+        enqueue(each -> {
             if (each == listener) {
-                event.accept(each);
+                each.onEvent(event);
             }
         });
     }
 
-    void fire(Consumer<ClusterEvents> event) {
+    void fire(ClusterEvent event) {
+        enqueue(listener -> listener.onEvent(event));
+    }
+
+    private void enqueue(Consumer<ClusterListener> event) {
         if (listeners.isEmpty()) {
             return;
         }
@@ -61,9 +66,9 @@ final class EventDispatcher {
     private void drain(boolean tell) {
         int left;
         do {
-            Consumer<ClusterEvents> event = queue.poll();
+            Consumer<ClusterListener> event = queue.poll();
             if (event != null && tell) {
-                for (ClusterEvents listener : listeners) {
+                for (ClusterListener listener : listeners) {
                     try {
                         event.accept(listener);
                     } catch (RuntimeException | Error e) {

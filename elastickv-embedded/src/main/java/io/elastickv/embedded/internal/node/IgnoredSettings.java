@@ -24,7 +24,7 @@ final class IgnoredSettings {
                 && config.replicationFactor() != NodeConfig.DEFAULT_REPLICATION_FACTOR) {
             ignored.add("replicationFactor = " + config.replicationFactor() + " has no effect: the cluster keeps "
                     + replicationFactor + " replicas of each shard; change that with"
-                    + " ClusterView.setReplicationFactor");
+                    + " ClusterAdmin.setReplicationFactor");
         }
         return ignored;
     }

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.api.ClusterEvents;
+import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.placement.Catalog;
@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,7 +84,7 @@ final class LeaderTracker implements GroupListener {
     @Override
     public void failed(int groupId, String reason, Throwable cause) {
         router.localGone(groupId);
-        tell(groupId, listener -> listener.shardStateChanged(groupId, ShardInfo.State.FAILED));
+        tell(groupId, new ClusterEvent.ShardStateChanged(groupId, ShardInfo.State.FAILED));
     }
 
     /** The node {@code peer} is not reachable any more: it leads nothing as far as is known here, unless a replica here says so. */
@@ -116,14 +116,13 @@ final class LeaderTracker implements GroupListener {
 
     /** Tells the application's listeners what a route has learned. */
     void announce(int shard, long term, @Nullable String leader) {
-        tell(shard, listener -> {
-            listener.leaderChanged(shard, term, leader);
-            listener.shardStateChanged(shard, leader == null ? ShardInfo.State.NO_LEADER : ShardInfo.State.SERVING);
-        });
+        tell(shard, new ClusterEvent.LeaderChanged(shard, term, Optional.ofNullable(leader)));
+        ShardInfo.State state = leader == null ? ShardInfo.State.NO_LEADER : ShardInfo.State.SERVING;
+        tell(shard, new ClusterEvent.ShardStateChanged(shard, state));
     }
 
     /** The catalog is no shard, and nothing that applications wait for. */
-    private void tell(int group, Consumer<ClusterEvents> event) {
+    private void tell(int group, ClusterEvent event) {
         if (group != Catalog.GROUP) {
             events.fire(event);
         }

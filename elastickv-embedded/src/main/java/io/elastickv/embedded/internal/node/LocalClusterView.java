@@ -1,7 +1,13 @@
 package io.elastickv.embedded.internal.node;
 
+import static io.elastickv.embedded.internal.node.LocalClusterAdmin.deadline;
+import static io.elastickv.embedded.internal.node.LocalClusterAdmin.invalid;
+
 import io.elastickv.api.Automation;
+import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterEvents;
+import io.elastickv.api.ClusterListener;
 import io.elastickv.api.ClusterLoads;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.InvalidRequestException;
@@ -14,11 +20,9 @@ import io.elastickv.api.Readiness;
 import io.elastickv.api.ReplicaInfo;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.routing.Timeouts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +51,7 @@ final class LocalClusterView implements ClusterView {
     private final Supplier<@Nullable String> failure;
     private final Runnable tellOthers;
     private final LostMajorities majorities;
+    private final LocalClusterAdmin admin;
 
     /**
      * Makes it.
@@ -76,6 +81,11 @@ final class LocalClusterView implements ClusterView {
         this.failure = failure;
         this.tellOthers = tellOthers;
         this.majorities = new LostMajorities(config.name(), membership, peers, control, tellOthers);
+        this.admin = new LocalClusterAdmin(context, placement, control, majorities);
+    }
+
+    ClusterAdmin admin() {
+        return admin;
     }
 
     @Override
@@ -113,7 +123,7 @@ final class LocalClusterView implements ClusterView {
                     InvalidRequestException.Reason.INVALID_ARGUMENT,
                     "slot = " + slot + ": must be within 0-" + (KeySlot.COUNT - 1));
         }
-        RouteTable table = openTable();
+        RouteTable table = admin.openTable();
         return info(table, table.ofSlot(slot));
     }
 
@@ -134,27 +144,10 @@ final class LocalClusterView implements ClusterView {
                 state);
     }
 
-    private RouteTable openTable() {
-        RouteTable table = router.table();
-        if (table == null) {
-            throw new UnavailableException("node " + config.name() + ": the cluster has not formed yet");
-        }
-        return table;
-    }
-
-    private ShardRoute route(int shardId) {
-        for (ShardRoute route : openTable().shards()) {
-            if (route.id() == shardId) {
-                return route;
-            }
-        }
-        throw new InvalidRequestException(
-                InvalidRequestException.Reason.INVALID_ARGUMENT, "shard = " + shardId + ": there is no such shard");
-    }
-
+    @Deprecated
     @Override
     public List<ReplicaInfo> replication(int shardId, Duration timeout) {
-        ShardRoute route = route(shardId);
+        ShardRoute route = admin.route(shardId);
         long deadlineNanos = deadline(timeout);
         String problem = "no leader is known";
         while (System.nanoTime() - deadlineNanos < 0) {
@@ -184,104 +177,8 @@ final class LocalClusterView implements ClusterView {
 
     @Override
     public List<LostMajority> lostMajorities(Set<String> lostNodes, Duration timeout) {
-        openTable();
+        admin.openTable();
         return majorities.find(lostNodes, deadline(timeout));
-    }
-
-    @Override
-    public List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
-        openTable();
-        return majorities.goOnWithout(lostNodes, deadline(timeout));
-    }
-
-    @Override
-    public void transferLeadership(int shardId, String target, Duration timeout) {
-        ShardRoute route = route(shardId);
-        if (!route.replicas().contains(target)) {
-            throw new InvalidRequestException(
-                    InvalidRequestException.Reason.INVALID_ARGUMENT,
-                    "shard " + shardId + " has no replica on node " + target + ", but on " + route.replicas());
-        }
-        if (config.driving().on()) {
-            // So that it stays there: the node becomes the preferred leader.
-            placement.transfer(shardId, target, timeout);
-            return;
-        }
-        long deadlineNanos = deadline(timeout);
-        while (System.nanoTime() - deadlineNanos < 0) {
-            String leader = route.leader();
-            if (target.equals(leader)) {
-                return;
-            }
-            if (leader != null) {
-                control.transfer(leader, shardId, target, deadlineNanos);
-            }
-            if (!Waiting.pause(10)) {
-                break;
-            }
-        }
-        throw new UnavailableException("shard " + shardId + ": its leadership did not go to " + target + " within "
-                + timeout + "; it is led by " + route.leader());
-    }
-
-    @Override
-    public void addReplica(int shardId, String target, Duration timeout) {
-        change(shardId, true, target, timeout);
-    }
-
-    @Override
-    public void removeReplica(int shardId, String target, Duration timeout) {
-        change(shardId, false, target, timeout);
-    }
-
-    private void change(int shardId, boolean add, String target, Duration timeout) {
-        ShardRoute route = route(shardId);
-        ReplicaProtocol.Change change = new ReplicaProtocol.Change(shardId, add, target);
-        long deadlineNanos = deadline(timeout);
-        boolean begun = false;
-        String problem = "no leader is known";
-        while (System.nanoTime() - deadlineNanos < 0) {
-            String leader = route.leader();
-            if (leader != null) {
-                Answer answer = control.change(leader, change, deadlineNanos);
-                if (answer == null) {
-                    if (!begun || System.nanoTime() - deadlineNanos < 0) { // what it said before tells more
-                        problem = "node " + leader + " did not answer as its leader";
-                    }
-                    begun = true; // perhaps
-                } else {
-                    switch (answer.state()) {
-                        case DONE -> {
-                            if (begun) {
-                                return;
-                            }
-                            throw invalid("shard " + shardId + ": " + answer.text() + (add ? " already" : ""));
-                        }
-                        case REFUSED -> throw invalid("shard " + shardId + ": " + answer.text());
-                        case LATER -> {
-                            begun = true;
-                            problem = answer.text();
-                        }
-                        case NO_LEADER -> problem = "node " + leader + " does not lead it any more";
-                    }
-                }
-            }
-            if (!Waiting.pause(10)) {
-                break;
-            }
-        }
-        String trouble = route.trouble();
-        throw new UnavailableException(
-                "shard " + shardId + ": " + (add ? "no replica on node " : "a replica still on node ") + target
-                        + " after " + timeout + ": " + problem + (trouble == null ? "" : "; " + trouble));
-    }
-
-    private static InvalidRequestException invalid(String message) {
-        return new InvalidRequestException(InvalidRequestException.Reason.INVALID_ARGUMENT, message);
-    }
-
-    private static long deadline(Duration timeout) {
-        return System.nanoTime() + Timeouts.nanos(timeout);
     }
 
     @Override
@@ -310,43 +207,8 @@ final class LocalClusterView implements ClusterView {
     }
 
     @Override
-    public void setAutomation(Automation automation, Duration timeout) {
-        placement.setAutomation(automation, timeout);
-    }
-
-    @Override
     public int replicationFactor() {
         return placement.replicationFactor();
-    }
-
-    @Override
-    public void setReplicationFactor(int replicas, Duration timeout) {
-        placement.setReplicationFactor(replicas, timeout);
-    }
-
-    @Override
-    public void drainNode(String target, Duration timeout) {
-        placement.drain(target, timeout);
-    }
-
-    @Override
-    public void cancelDrain(String target, Duration timeout) {
-        placement.cancelDrain(target, timeout);
-    }
-
-    @Override
-    public int splitShard(int shardId, int firstSlot, Duration timeout) {
-        return placement.split(shardId, firstSlot, timeout);
-    }
-
-    @Override
-    public void mergeShards(int leftShardId, Duration timeout) {
-        placement.merge(leftShardId, timeout);
-    }
-
-    @Override
-    public void moveReplica(int shardId, String from, String to, Duration timeout) {
-        placement.move(shardId, from, to, timeout);
     }
 
     @Override
@@ -367,17 +229,97 @@ final class LocalClusterView implements ClusterView {
     }
 
     @Override
-    public void addListener(ClusterEvents listener) {
+    public ClusterListener.Registration subscribe(ClusterListener listener) {
+        // An object of its own for each subscription, so that closing one twice does not end another.
+        ClusterListener subscription = listener::onEvent;
+        add(subscription);
+        return () -> events.remove(subscription);
+    }
+
+    private void add(ClusterListener listener) {
         events.add(listener);
         String reason = failure.get();
         if (reason != null) {
             // It would never hear of what it most needs to know.
-            events.fireTo(listener, late -> late.nodeFailed(reason));
+            events.fireTo(listener, new ClusterEvent.NodeFailed(reason));
         }
     }
 
+    @Deprecated
+    @Override
+    public void addListener(ClusterEvents listener) {
+        add(new ClusterEventsAdapter(listener));
+    }
+
+    @Deprecated
     @Override
     public void removeListener(ClusterEvents listener) {
-        events.remove(listener);
+        events.remove(new ClusterEventsAdapter(listener));
+    }
+
+    @Deprecated
+    @Override
+    public void transferLeadership(int shardId, String node, Duration timeout) {
+        admin.transferLeadership(shardId, node, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void addReplica(int shardId, String node, Duration timeout) {
+        admin.addReplica(shardId, node, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void removeReplica(int shardId, String node, Duration timeout) {
+        admin.removeReplica(shardId, node, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void setAutomation(Automation automation, Duration timeout) {
+        admin.setAutomation(automation, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void setReplicationFactor(int replicas, Duration timeout) {
+        admin.setReplicationFactor(replicas, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void drainNode(String node, Duration timeout) {
+        admin.drainNode(node, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void cancelDrain(String node, Duration timeout) {
+        admin.cancelDrain(node, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public int splitShard(int shardId, int firstSlot, Duration timeout) {
+        return admin.splitShard(shardId, firstSlot, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void mergeShards(int leftShardId, Duration timeout) {
+        admin.mergeShards(leftShardId, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void moveReplica(int shardId, String from, String to, Duration timeout) {
+        admin.moveReplica(shardId, from, to, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
+        return admin.goOnWithout(lostNodes, timeout);
     }
 }

@@ -80,7 +80,7 @@ final class LostMajorities {
         return ask(lostNodes, deadlineNanos).stream().map(Group::told).toList();
     }
 
-    /** See {@link io.elastickv.api.ClusterView#goOnWithout}. */
+    /** See {@link io.elastickv.api.ClusterAdmin#goOnWithout}. */
     List<LostMajority> goOnWithout(Set<String> lostNodes, long deadlineNanos) {
         check(lostNodes);
         List<Group> groups = ask(lostNodes, deadlineNanos);

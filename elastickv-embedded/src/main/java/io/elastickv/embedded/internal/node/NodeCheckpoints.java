@@ -132,7 +132,7 @@ final class NodeCheckpoints {
                     config.acceptMemoryLoss()
                             ? "can elect no leader although that is accepted: nodes that are down may have what is"
                                     + " missing. Start them, or let the cluster go on without them"
-                                    + " (ClusterView.goOnWithout)"
+                                    + " (ClusterAdmin.goOnWithout)"
                             : "take part in no election before they have got it back from their leaders. If all"
                                     + " machines of the cluster lost their memory there is no such leader: start all"
                                     + " nodes with acceptMemoryLoss(), once");

@@ -126,7 +126,7 @@ final class ShardMembers {
         return unheard.isEmpty()
                 ? "no majority of its replicas remembers it: nodes " + lost + loss
                         + "Restore the cluster from a backup, or let it go on without what is lost"
-                        + " (ClusterView.goOnWithout)"
+                        + " (ClusterAdmin.goOnWithout)"
                 : "no majority of the replicas that this node knows of remembers it: nodes " + lost + loss
                         + "There may be newer ones on nodes " + unheard
                         + ", from which this node has not heard yet: start them, or let them be reached";

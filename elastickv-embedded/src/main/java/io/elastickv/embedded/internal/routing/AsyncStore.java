@@ -80,6 +80,7 @@ final class AsyncStore implements AsyncKeyValueStore {
         return run(() -> StoreCalls.get(key, consistency));
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<Optional<KeyInfo>> describe(Bytes key) {
         return run(() -> StoreCalls.describe(key));
@@ -158,6 +159,7 @@ final class AsyncStore implements AsyncKeyValueStore {
         return run(() -> StoreCalls.expire(key, expiry, condition));
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<Boolean> persist(Bytes key) {
         return run(() -> StoreCalls.expire(key, Expiry.never(), ExpiryCondition.IF_ANY));
@@ -188,11 +190,13 @@ final class AsyncStore implements AsyncKeyValueStore {
         return run(() -> ScanCalls.size());
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<Long> sizeOfSlot(int slot) {
         return run(() -> ScanCalls.sizeOfSlot(slot));
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<List<Bytes>> keysOfSlot(int slot, int limit) {
         return run(() -> ScanCalls.keysOfSlot(slot, limit));

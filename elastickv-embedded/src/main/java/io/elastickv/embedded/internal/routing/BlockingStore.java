@@ -117,6 +117,7 @@ final class BlockingStore implements KeyValueStore {
         return run(StoreCalls.get(key, consistency), false);
     }
 
+    @Deprecated
     @Override
     public Optional<KeyInfo> describe(Bytes key) {
         return run(StoreCalls.describe(key), false);
@@ -203,6 +204,7 @@ final class BlockingStore implements KeyValueStore {
         return run(StoreCalls.expire(key, expiry, condition), true);
     }
 
+    @Deprecated
     @Override
     public boolean persist(Bytes key) {
         return run(StoreCalls.expire(key, Expiry.never(), ExpiryCondition.IF_ANY), true);
@@ -233,11 +235,13 @@ final class BlockingStore implements KeyValueStore {
         return run(ScanCalls.size(), false);
     }
 
+    @Deprecated
     @Override
     public long sizeOfSlot(int slot) {
         return run(ScanCalls.sizeOfSlot(slot), false);
     }
 
+    @Deprecated
     @Override
     public List<Bytes> keysOfSlot(int slot, int limit) {
         return run(ScanCalls.keysOfSlot(slot, limit), false);

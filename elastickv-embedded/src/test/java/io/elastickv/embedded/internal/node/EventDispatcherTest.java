@@ -2,7 +2,8 @@ package io.elastickv.embedded.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.api.ClusterEvents;
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.ClusterListener;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
@@ -11,12 +12,12 @@ import org.junit.jupiter.api.Test;
 
 class EventDispatcherTest {
 
-    private static final class Listener implements ClusterEvents {
+    private static final class Listener implements ClusterListener {
         final List<String> told = new ArrayList<>();
 
         @Override
-        public void nodeJoined(String node) {
-            told.add(node);
+        public void onEvent(ClusterEvent event) {
+            told.add(((ClusterEvent.NodeReachable) event).node());
         }
     }
 
@@ -31,9 +32,9 @@ class EventDispatcherTest {
         });
         Listener listener = new Listener();
         dispatcher.add(listener);
-        dispatcher.fire(each -> each.nodeJoined("lost"));
+        dispatcher.fire(new ClusterEvent.NodeReachable("lost"));
         refuses.set(false);
-        dispatcher.fire(each -> each.nodeJoined("n2"));
+        dispatcher.fire(new ClusterEvent.NodeReachable("n2"));
         assertThat(listener.told).containsExactly("n2");
     }
 
@@ -44,7 +45,7 @@ class EventDispatcherTest {
         Listener late = new Listener();
         dispatcher.add(early);
         dispatcher.add(late);
-        dispatcher.fireTo(late, each -> each.nodeJoined("n1"));
+        dispatcher.fireTo(late, new ClusterEvent.NodeReachable("n1"));
         assertThat(early.told).isEmpty();
         assertThat(late.told).containsExactly("n1");
     }

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.api.ClusterEvents;
+import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.command.ClusterVersion;
@@ -46,10 +46,9 @@ class LeaderTrackerTest {
                 List.of(new Claim(SHARD, 1, List.of(new SlotRange(0, 16_383)), List.of("n2", "n3", "n4"))), id -> loop);
         route = Objects.requireNonNull(router.route(SHARD));
         EventDispatcher events = new EventDispatcher(Runnable::run);
-        events.add(new ClusterEvents() {
-            @Override
-            public void shardStateChanged(int shard, ShardInfo.State state) {
-                told.add(state);
+        events.add(event -> {
+            if (event instanceof ClusterEvent.ShardStateChanged changed) {
+                told.add(changed.state());
             }
         });
         leaders = new LeaderTracker(SELF, router, peers, Map.of(), events, (group, configuration) -> {}, () -> {});

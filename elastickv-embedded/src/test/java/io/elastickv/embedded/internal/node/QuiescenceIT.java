@@ -49,7 +49,7 @@ class QuiescenceIT {
     void replicasAreNotReportedAsSilent() {
         Duration idle = ELECTION.multipliedBy(4);
         awaitQuiescence(idle);
-        assertThat(cluster.node(follower).cluster().replication(0, PATIENCE))
+        assertThat(cluster.node(follower).cluster().replicas(0, PATIENCE))
                 .hasSize(3)
                 .allSatisfy(replica -> assertThat(replica.sinceLastContact()).isLessThan(idle));
     }

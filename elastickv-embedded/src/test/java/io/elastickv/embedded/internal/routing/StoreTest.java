@@ -147,11 +147,11 @@ class StoreTest {
     void expiriesAreSetReadAndRemoved() {
         assertThat(store.expire(KEY, Duration.ofHours(1))).isFalse();
         store.put(KEY, A, PutOptions.defaults().expireAfter(Duration.ofHours(1)));
-        KeyInfo info = store.describe(KEY).orElseThrow();
+        KeyInfo info = store.metadata(KEY).orElseThrow();
         assertThat(info.valueLength()).isEqualTo(1);
         assertThat(info.timeToLive().orElseThrow()).isBetween(Duration.ofMinutes(59), Duration.ofMinutes(60));
         store.compareAndSet(KEY, info.version(), B);
-        assertThat(store.describe(KEY).orElseThrow().expiresAt()).as("it stays").isEqualTo(info.expiresAt());
+        assertThat(store.metadata(KEY).orElseThrow().expiresAt()).as("it stays").isEqualTo(info.expiresAt());
         assertThat(store.expire(KEY, Expiry.after(Duration.ofHours(2)), ExpiryCondition.IF_NONE))
                 .isFalse();
         assertThat(store.expire(KEY, Expiry.after(Duration.ofHours(2)), ExpiryCondition.IF_EARLIER))
@@ -160,13 +160,13 @@ class StoreTest {
                 .isTrue();
         assertThat(store.expire(KEY, Expiry.after(Duration.ofHours(3)), ExpiryCondition.IF_ANY))
                 .isTrue();
-        assertThat(store.persist(KEY)).isTrue();
-        assertThat(store.persist(KEY)).isFalse();
-        assertThat(store.describe(KEY).orElseThrow().timeToLive()).isEmpty();
+        assertThat(store.removeExpiry(KEY)).isTrue();
+        assertThat(store.removeExpiry(KEY)).isFalse();
+        assertThat(store.metadata(KEY).orElseThrow().timeToLive()).isEmpty();
         assertThat(store.expire(KEY, Expiry.at(Instant.EPOCH), ExpiryCondition.ALWAYS))
                 .isTrue();
         assertThat(store.get(KEY)).isEmpty();
-        assertThat(store.describe(KEY)).isEmpty();
+        assertThat(store.metadata(KEY)).isEmpty();
     }
 
     @Test
@@ -337,7 +337,7 @@ class StoreTest {
         assertThat(applied.results().stream().map(WriteResult::applied))
                 .containsExactly(true, true, false, true, false);
         assertThat(applied.results().get(1).previous().orElseThrow().value()).isEqualTo(A);
-        assertThat(store.describe(one).orElseThrow().timeToLive()).isPresent();
+        assertThat(store.metadata(one).orElseThrow().timeToLive()).isPresent();
     }
 
     @Test
@@ -382,10 +382,13 @@ class StoreTest {
         assertInvalid(Reason.INVALID_ARGUMENT, "scan limit = 0", () -> store.scan(ScanCursor.START, 0));
         assertInvalid(Reason.INVALID_ARGUMENT, "scan limit = 10001", () -> store.scan(ScanCursor.START, 10_001));
         assertInvalid(Reason.INVALID_ARGUMENT, "not a cursor", () -> store.scan(new ScanCursor(Long.MAX_VALUE), 10));
-        assertInvalid(Reason.INVALID_ARGUMENT, "slot = 16384", () -> store.sizeOfSlot(KeySlot.COUNT));
-        assertInvalid(Reason.INVALID_ARGUMENT, "slot = -1", () -> store.keysOfSlot(-1, 3));
-        assertInvalid(Reason.INVALID_ARGUMENT, "limit = -1", () -> store.keysOfSlot(0, -1));
-        assertThat(store.keysOfSlot(0, 0)).isEmpty();
+        assertInvalid(
+                Reason.INVALID_ARGUMENT,
+                "slot = 16384",
+                () -> store.slot(KeySlot.COUNT).size());
+        assertInvalid(Reason.INVALID_ARGUMENT, "slot = -1", () -> store.slot(-1).keys(3));
+        assertInvalid(Reason.INVALID_ARGUMENT, "limit = -1", () -> store.slot(0).keys(-1));
+        assertThat(store.slot(0).keys(0)).isEmpty();
     }
 
     @Test
@@ -394,9 +397,9 @@ class StoreTest {
         store.put(Bytes.utf8("{t}2"), A);
         store.put(Bytes.utf8("elsewhere"), A);
         int slot = KeySlot.of(Bytes.utf8("t"));
-        assertThat(store.sizeOfSlot(slot)).isEqualTo(2);
-        assertThat(store.keysOfSlot(slot, 10)).containsExactlyInAnyOrder(Bytes.utf8("{t}1"), Bytes.utf8("{t}2"));
-        assertThat(store.keysOfSlot(slot, 1)).hasSize(1);
+        assertThat(store.slot(slot).size()).isEqualTo(2);
+        assertThat(store.slot(slot).keys(10)).containsExactlyInAnyOrder(Bytes.utf8("{t}1"), Bytes.utf8("{t}2"));
+        assertThat(store.slot(slot).keys(1)).hasSize(1);
     }
 
     @Test
@@ -406,7 +409,7 @@ class StoreTest {
         while (store.get(KEY).isPresent()) {
             assertThat(System.nanoTime() - deadline).isNegative();
         }
-        assertThat(store.describe(KEY)).isEmpty();
+        assertThat(store.metadata(KEY)).isEmpty();
         assertThat(store.putIfAbsent(KEY, B)).isTrue();
     }
 

@@ -279,7 +279,7 @@ final class ClusterCommands {
         if (slot < 0 || slot >= KeySlot.COUNT) {
             throw new CommandException("ERR Invalid slot");
         }
-        call.reply(call.store().sizeOfSlot((int) slot), Reply::integer);
+        call.reply(call.store().slot((int) slot).size(), Reply::integer);
     }
 
     private void getKeysInSlot(Call call) {
@@ -292,7 +292,7 @@ final class ClusterCommands {
             call.reply(Replies.EMPTY_ARRAY);
             return;
         }
-        call.reply(call.store().keysOfSlot((int) slot, (int) Math.min(count, Integer.MAX_VALUE)), keys -> {
+        call.reply(call.store().slot((int) slot).keys((int) Math.min(count, Integer.MAX_VALUE)), keys -> {
             List<Reply> replies = new ArrayList<>(keys.size());
             keys.forEach(key -> replies.add(Reply.bulk(UnsafeBytes.array(key))));
             return Reply.array(replies);

@@ -53,7 +53,7 @@ final class ExpiryCommands {
                 .key(1, 0, 1, "RW update")
                 .since("2.2.0")
                 .doc("Lets a key live forever again.", "key")
-                .does(call -> call.reply(call.store().persist(call.bytes(1)), done -> Reply.integer(done)));
+                .does(call -> call.reply(call.store().removeExpiry(call.bytes(1)), done -> Reply.integer(done)));
     }
 
     private void expire(
@@ -82,7 +82,7 @@ final class ExpiryCommands {
                 .since(since)
                 .doc(summary, "key")
                 .does(call -> call.reply(
-                        call.store().describe(call.bytes(1)),
+                        call.store().metadata(call.bytes(1)),
                         found -> Reply.integer(found.isPresent() ? time.applyAsLong(found.get()) : NO_KEY)));
     }
 
@@ -157,7 +157,7 @@ final class ExpiryCommands {
 
     /** The store has no such condition: look, then change if the key is still the same. */
     private CompletableFuture<Optional<Reply>> ifAnyAndEarlier(AsyncKeyValueStore store, Bytes key, Expiry expiry) {
-        return store.describe(key).thenCompose(found -> {
+        return store.metadata(key).thenCompose(found -> {
             if (found.isEmpty() || found.get().timeToLive().isEmpty() || !earlier(expiry, found.get())) {
                 return CompletableFuture.completedFuture(Optional.of(Replies.ZERO));
             }

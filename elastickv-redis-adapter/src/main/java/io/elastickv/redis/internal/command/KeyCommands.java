@@ -50,7 +50,7 @@ final class KeyCommands {
                 .key(1, 0, 1, "RO")
                 .doc("Tells whether a key holds a string or does not exist.", "key")
                 .does(call -> call.reply(
-                        call.store().describe(call.bytes(1)),
+                        call.store().metadata(call.bytes(1)),
                         found -> Reply.simple(found.isPresent() ? "string" : "none")));
         table.add("rename", 3)
                 .flags("write")
@@ -116,7 +116,7 @@ final class KeyCommands {
         CompletableFuture<Long> count = CompletableFuture.completedFuture(before);
         for (int i = from; i < to; i++) {
             count = count.thenCombine(
-                    call.store().describe(call.bytes(i)), (sum, found) -> found.isPresent() ? sum + 1 : sum);
+                    call.store().metadata(call.bytes(i)), (sum, found) -> found.isPresent() ? sum + 1 : sum);
         }
         return count.thenCompose(sum -> countExisting(call, to, sum));
     }
@@ -125,7 +125,7 @@ final class KeyCommands {
         Bytes from = call.bytes(1);
         Bytes to = call.bytes(2);
         if (from.equals(to)) {
-            call.reply(call.store().describe(from), found -> {
+            call.reply(call.store().metadata(from), found -> {
                 if (found.isEmpty()) {
                     throw noSuchKey();
                 }

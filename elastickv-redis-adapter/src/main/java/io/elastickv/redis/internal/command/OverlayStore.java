@@ -59,6 +59,7 @@ final class OverlayStore implements AsyncKeyValueStore {
         return get(key);
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<Optional<KeyInfo>> describe(Bytes key) {
         return done(() -> overlay.describe(key));
@@ -142,6 +143,7 @@ final class OverlayStore implements AsyncKeyValueStore {
         return done(() -> overlay.expire(key, expiry, condition));
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<Boolean> persist(Bytes key) {
         return expire(key, Expiry.never(), ExpiryCondition.IF_ANY);
@@ -192,11 +194,13 @@ final class OverlayStore implements AsyncKeyValueStore {
         throw wholeStore();
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<Long> sizeOfSlot(int slot) {
         throw wholeStore();
     }
 
+    @Deprecated
     @Override
     public CompletableFuture<List<Bytes>> keysOfSlot(int slot, int limit) {
         throw wholeStore();

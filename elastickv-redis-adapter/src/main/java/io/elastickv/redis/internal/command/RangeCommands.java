@@ -31,7 +31,7 @@ final class RangeCommands {
                 .since("2.2.0")
                 .doc("Returns the length of a value in bytes.", "key")
                 .does(call -> call.reply(
-                        call.store().describe(call.bytes(1)),
+                        call.store().metadata(call.bytes(1)),
                         found -> Reply.integer(found.map(KeyInfo::valueLength).orElse(0))));
         StringCommands.string(table, "setrange", 4, "write denyoom", "write string", "RW update")
                 .since("2.2.0")
@@ -67,7 +67,7 @@ final class RangeCommands {
         byte[] part = call.raw(3);
         if (part.length == 0) {
             call.reply(
-                    call.store().describe(call.bytes(1)),
+                    call.store().metadata(call.bytes(1)),
                     found -> Reply.integer(found.map(KeyInfo::valueLength).orElse(0)));
             return;
         }

@@ -146,7 +146,7 @@ final class Snapshot {
         }
         int count = Math.min(FAN_OUT, keys.size());
         CompletableFuture<?>[] parts = keys.subList(0, count).stream()
-                .map(key -> store.describe(key).thenAccept(found -> each.accept(key, found)))
+                .map(key -> store.metadata(key).thenAccept(found -> each.accept(key, found)))
                 .toArray(CompletableFuture<?>[]::new);
         return CompletableFuture.allOf(parts)
                 .thenCompose(done -> describe(store, keys.subList(count, keys.size()), each));
@@ -159,7 +159,7 @@ final class Snapshot {
         }
         return key == null
                 ? CompletableFuture.completedFuture(false)
-                : store.describe(key).thenApply(found -> found.isPresent() && tellsTime(found.get()));
+                : store.metadata(key).thenApply(found -> found.isPresent() && tellsTime(found.get()));
     }
 
     private synchronized void addValues(Collection<Bytes> asked, Map<Bytes, VersionedValue> found) {

@@ -183,7 +183,7 @@ final class StringCommands {
             expiry = options.expiry(call, "getex", server.clock());
         } catch (CommandException error) {
             // As Redis: the time is looked at only if the key exists.
-            call.reply(call.store().describe(key), found -> {
+            call.reply(call.store().metadata(key), found -> {
                 if (found.isPresent()) {
                     throw error;
                 }

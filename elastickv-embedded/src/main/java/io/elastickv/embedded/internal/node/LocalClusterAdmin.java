@@ -1,0 +1,183 @@
+package io.elastickv.embedded.internal.node;
+
+import io.elastickv.api.Automation;
+import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.LostMajority;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.routing.RouteTable;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.routing.Timeouts;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+
+/** Changes the cluster through this node. Thread-safe. */
+final class LocalClusterAdmin implements ClusterAdmin {
+
+    private final NodeConfig config;
+    private final Router router;
+    private final PlacementView placement;
+    private final ControlProtocol control;
+    private final LostMajorities majorities;
+
+    LocalClusterAdmin(
+            NodeContext context, PlacementView placement, ControlProtocol control, LostMajorities majorities) {
+        this.config = context.config();
+        this.router = context.router();
+        this.placement = placement;
+        this.control = control;
+        this.majorities = majorities;
+    }
+
+    @Override
+    public void transferLeadership(int shardId, String target, Duration timeout) {
+        ShardRoute route = route(shardId);
+        if (!route.replicas().contains(target)) {
+            throw new InvalidRequestException(
+                    InvalidRequestException.Reason.INVALID_ARGUMENT,
+                    "shard " + shardId + " has no replica on node " + target + ", but on " + route.replicas());
+        }
+        if (config.driving().on()) {
+            // So that it stays there: the node becomes the preferred leader.
+            placement.transfer(shardId, target, timeout);
+            return;
+        }
+        long deadlineNanos = deadline(timeout);
+        while (System.nanoTime() - deadlineNanos < 0) {
+            String leader = route.leader();
+            if (target.equals(leader)) {
+                return;
+            }
+            if (leader != null) {
+                control.transfer(leader, shardId, target, deadlineNanos);
+            }
+            if (!Waiting.pause(10)) {
+                break;
+            }
+        }
+        throw new UnavailableException("shard " + shardId + ": its leadership did not go to " + target + " within "
+                + timeout + "; it is led by " + route.leader());
+    }
+
+    @Override
+    public void addReplica(int shardId, String target, Duration timeout) {
+        change(shardId, true, target, timeout);
+    }
+
+    @Override
+    public void removeReplica(int shardId, String target, Duration timeout) {
+        change(shardId, false, target, timeout);
+    }
+
+    @Override
+    public void setAutomation(Automation automation, Duration timeout) {
+        placement.setAutomation(automation, timeout);
+    }
+
+    @Override
+    public void setReplicationFactor(int replicas, Duration timeout) {
+        placement.setReplicationFactor(replicas, timeout);
+    }
+
+    @Override
+    public void drainNode(String target, Duration timeout) {
+        placement.drain(target, timeout);
+    }
+
+    @Override
+    public void cancelDrain(String target, Duration timeout) {
+        placement.cancelDrain(target, timeout);
+    }
+
+    @Override
+    public int splitShard(int shardId, int firstSlot, Duration timeout) {
+        return placement.split(shardId, firstSlot, timeout);
+    }
+
+    @Override
+    public void mergeShards(int leftShardId, Duration timeout) {
+        placement.merge(leftShardId, timeout);
+    }
+
+    @Override
+    public void moveReplica(int shardId, String from, String to, Duration timeout) {
+        placement.move(shardId, from, to, timeout);
+    }
+
+    @Override
+    public List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
+        openTable();
+        return majorities.goOnWithout(lostNodes, deadline(timeout));
+    }
+
+    private void change(int shardId, boolean add, String target, Duration timeout) {
+        ShardRoute route = route(shardId);
+        ReplicaProtocol.Change change = new ReplicaProtocol.Change(shardId, add, target);
+        long deadlineNanos = deadline(timeout);
+        boolean begun = false;
+        String problem = "no leader is known";
+        while (System.nanoTime() - deadlineNanos < 0) {
+            String leader = route.leader();
+            if (leader != null) {
+                Answer answer = control.change(leader, change, deadlineNanos);
+                if (answer == null) {
+                    if (!begun || System.nanoTime() - deadlineNanos < 0) { // what it said before tells more
+                        problem = "node " + leader + " did not answer as its leader";
+                    }
+                    begun = true; // perhaps
+                } else {
+                    switch (answer.state()) {
+                        case DONE -> {
+                            if (begun) {
+                                return;
+                            }
+                            throw invalid("shard " + shardId + ": " + answer.text() + (add ? " already" : ""));
+                        }
+                        case REFUSED -> throw invalid("shard " + shardId + ": " + answer.text());
+                        case LATER -> {
+                            begun = true;
+                            problem = answer.text();
+                        }
+                        case NO_LEADER -> problem = "node " + leader + " does not lead it any more";
+                    }
+                }
+            }
+            if (!Waiting.pause(10)) {
+                break;
+            }
+        }
+        String trouble = route.trouble();
+        throw new UnavailableException(
+                "shard " + shardId + ": " + (add ? "no replica on node " : "a replica still on node ") + target
+                        + " after " + timeout + ": " + problem + (trouble == null ? "" : "; " + trouble));
+    }
+
+    RouteTable openTable() {
+        RouteTable table = router.table();
+        if (table == null) {
+            throw new UnavailableException("node " + config.name() + ": the cluster has not formed yet");
+        }
+        return table;
+    }
+
+    ShardRoute route(int shardId) {
+        for (ShardRoute route : openTable().shards()) {
+            if (route.id() == shardId) {
+                return route;
+            }
+        }
+        throw new InvalidRequestException(
+                InvalidRequestException.Reason.INVALID_ARGUMENT, "shard = " + shardId + ": there is no such shard");
+    }
+
+    static InvalidRequestException invalid(String message) {
+        return new InvalidRequestException(InvalidRequestException.Reason.INVALID_ARGUMENT, message);
+    }
+
+    static long deadline(Duration timeout) {
+        return System.nanoTime() + Timeouts.nanos(timeout);
+    }
+}
