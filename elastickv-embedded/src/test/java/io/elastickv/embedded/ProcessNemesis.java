@@ -79,6 +79,9 @@ final class ProcessNemesis {
     private void intrude(int member) {
         if (cluster.isRunning(member) && !cluster.isPaused(member)) {
             log.add("intrude on " + member);
+            // A member that is still starting may not have locked its directory yet, and would be the one to be
+            // refused.
+            cluster.awaitServing();
             cluster.member(member).startAgain();
             ProcessMember second = cluster.launch(member);
             assertThat(second.awaitExit()).as(second.output()).isEqualTo(3);
