@@ -17,6 +17,9 @@ public final class ShardRoute {
 
     private record Replicas(long epoch, List<String> nodes) {}
 
+    /** Below the epoch of a group's first configuration, so that this too replaces a guess. */
+    private static final long GUESSED = 0;
+
     private final int id;
     private volatile long ownershipEpoch;
     private volatile List<SlotRange> slots;
@@ -38,7 +41,7 @@ public final class ShardRoute {
         this.id = id;
         this.ownershipEpoch = ownershipEpoch;
         this.slots = List.copyOf(slots);
-        this.replicas = new Replicas(1, List.copyOf(replicas));
+        this.replicas = new Replicas(GUESSED, List.copyOf(replicas));
     }
 
     /** The shard's number. */
@@ -48,7 +51,7 @@ public final class ShardRoute {
 
     /** The version of its ownership and membership. */
     public long epoch() {
-        return ownershipEpoch + replicas.epoch - 1;
+        return ownershipEpoch + Math.max(0, replicas.epoch - 1);
     }
 
     /** The version of its ownership alone. */

@@ -21,6 +21,7 @@ class RoutesTest {
     @Test
     void replicasAreLearnedOfInTheOrderOfTheirEpochs() {
         ShardRoute route = new ShardRoute(0, 1, List.of(), List.of("n1", "n2"));
+        route.learnReplicas(1, route.replicas());
         assertThat(route.learnReplicas(1, List.of("n9"))).isFalse();
         assertThat(route.learnReplicas(4, List.of("n2", "n3"))).isTrue();
         assertThat(route.learnReplicas(3, List.of("n1"))).isFalse();
@@ -197,5 +198,15 @@ class RoutesTest {
         RouteBook asker = book();
         asker.learn(List.of(book.table().runOf(9000).claim()));
         assertThat(asker.learn(List.of(claim(5, 2, 8192, 16383)))).isTrue();
+    }
+
+    /** As after a restart, when the catalog names a shard that was split off before its members are known. */
+    @Test
+    void theFirstConfigurationOfAGroupReplacesAGuess() {
+        ShardRoute route = new ShardRoute(4, 2, List.of(), List.of());
+        assertThat(route.epoch()).isEqualTo(2);
+        route.learnReplicas(1, List.of("n1", "n2"));
+        assertThat(route.replicas()).containsExactly("n1", "n2");
+        assertThat(route.epoch()).isEqualTo(2);
     }
 }
