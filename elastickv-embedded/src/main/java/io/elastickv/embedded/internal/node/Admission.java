@@ -84,7 +84,7 @@ final class Admission {
         } catch (TransportException e) {
             throw new IllegalStateException(e.getMessage(), e);
         }
-        LOG.info(
+        LOG.debug(
                 "node {} listens at {}{}",
                 config.name(),
                 channel.localAddress(),

@@ -75,12 +75,13 @@ final class Bootstrap {
         opened.run();
         placement.open(known);
         LOG.info(
-                "node {} is part of cluster {}: members {}, {} shards, {} replicas here",
+                "node {} serves at {}: cluster {}, members {}, {} shards, {}",
                 config.name(),
+                channel.localAddress(),
                 formed.clusterIdText(),
                 formed.members().stream().map(Member::name).toList(),
-                formed.shards(),
-                hosts.size());
+                known.shards().size(),
+                config.storageless() ? "no data here" : "data in " + config.dataDirectory());
     }
 
     /** Returns the catalog as far as it is known before others are heard. */

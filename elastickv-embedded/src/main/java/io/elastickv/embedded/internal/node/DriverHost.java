@@ -110,7 +110,7 @@ final class DriverHost implements AutoCloseable {
                 scaling.forget();
             }
             if (leads) {
-                LOG.info("node {} drives the placement from now on", self);
+                LOG.debug("node {} drives the placement from now on", self);
             }
         }
         return leads;

@@ -59,6 +59,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
     /** What all members understand; for whoever sends commands or messages that not every version knows. */
     private final ClusterVersion version = new ClusterVersion();
 
+    private final Set<String> missedMembers = ConcurrentHashMap.newKeySet();
     private final LocalGroups groups;
     private final LeaderTracker leaders;
     private final Membership membership;
@@ -273,7 +274,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
         if (!peers.reachable(peer, reachable) || lifecycle.isClosed()) {
             return;
         }
-        LOG.info("node {}: node {} is {}", name(), peer, reachable ? "reachable" : "not reachable");
+        logReachability(peer, reachable);
         groups.peerReachable(peer, reachable);
         if (reachable) {
             tellStatusSoon();
@@ -290,6 +291,19 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
         OtherClusters others = otherClusters;
         if (others != null && lifecycle.isOpen()) {
             threads.control(() -> threads.acting().execute(() -> others.heard(stranger, admission.hello())));
+        }
+    }
+
+    /** That members find each other at a start, and that clients come and go, is no news. */
+    private void logReachability(String peer, boolean reachable) {
+        ClusterLayout layout = membership.layout();
+        if (reachable && missedMembers.remove(peer)) {
+            LOG.info("node {}: node {} is reachable again", name(), peer);
+        } else if (!reachable && layout != null && layout.member(peer).isPresent()) {
+            missedMembers.add(peer);
+            LOG.info("node {}: node {} is not reachable", name(), peer);
+        } else {
+            LOG.debug("node {}: node {} is {}", name(), peer, reachable ? "reachable" : "not reachable");
         }
     }
 

@@ -68,7 +68,7 @@ final class LeaderTracker implements GroupListener {
         if (leader == null) {
             LOG.debug("node {}: {} has no leader in term {}", self, GroupName.of(groupId), term);
         } else {
-            LOG.info("node {}: {} is led by {} in term {}", self, GroupName.of(groupId), leader, term);
+            LOG.debug("node {}: {} is led by {} in term {}", self, GroupName.of(groupId), leader, term);
         }
         announce(groupId, term, leader);
         if (self.equals(leader)) {

@@ -195,7 +195,7 @@ final class Membership implements Greeting.Members {
     /** The group of {@code shard} here has these members for sure. */
     void committed(int shard, Configuration configuration) {
         if (members.learn(shard, configuration)) {
-            LOG.info(
+            LOG.debug(
                     "node {}: the members of {} are {}, learners {} (version {})",
                     self,
                     GroupName.of(shard),

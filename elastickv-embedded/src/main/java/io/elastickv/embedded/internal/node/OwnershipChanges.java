@@ -140,7 +140,7 @@ final class OwnershipChanges {
                     // Nothing was changed. If this very step was taken before, asking again tells so.
                     answer.accept(Answer.later("its epoch is " + wrong.epoch() + " meanwhile"));
                 } else {
-                    LOG.info("node {}: shard {}: {}", self, host.group().groupId(), done);
+                    LOG.debug("node {}: shard {}: {}", self, host.group().groupId(), done);
                     answer.accept(Answer.done(done));
                 }
             }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.placement.plan.Descriptions;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.ArrayList;
@@ -9,6 +10,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -146,13 +148,11 @@ final class ReplicaBirths {
         keepBorn();
         lookAfter();
         LOG.info(
-                "node {}: shard {} is here, split off from shard {}: slots {}, epoch {}, entry {}",
+                "node {}: shard {} is here, split off from shard {}: {}",
                 self,
                 shard,
                 handed.birth().parent(),
-                handed.birth().slots(),
-                handed.birth().epoch(),
-                host.group().status().appliedIndex());
+                handed.birth().slots().stream().map(Descriptions::slots).collect(Collectors.joining(", ")));
     }
 
     /** Keeps that there are replicas of what was split off; tried again until it is. */

@@ -140,7 +140,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
                 done = true;
                 figures.wrote(manifest.totalBytes());
                 if (manifest.totalBytes() >= NOTEWORTHY_BYTES) {
-                    LOG.info(
+                    LOG.debug(
                             "{}: checkpoint as of entry {}: {} keys, {} MB in {} ms",
                             GroupName.of(group),
                             manifest.index(),

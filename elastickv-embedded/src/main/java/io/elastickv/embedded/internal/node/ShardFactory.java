@@ -77,7 +77,7 @@ final class ShardFactory {
                         : new IllegalStateException(failure.getCause());
             }
         });
-        LOG.info(
+        LOG.debug(
                 "node {}: recovered {} replicas in {} ms: {} MB of checkpoints, {} entries of the log after them",
                 self,
                 made.size(),

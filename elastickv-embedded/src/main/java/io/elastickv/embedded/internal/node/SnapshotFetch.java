@@ -217,8 +217,9 @@ final class SnapshotFetch {
             StagedCheckpoint earlier;
             synchronized (this) {
                 if (what.group() != group || what.index() < leastIndex) {
-                    throw new IOException("got the state of group " + what.group() + " as of entry " + what.index()
-                            + ", asked for group " + group + " as of " + leastIndex + " at least");
+                    throw new IOException(
+                            "got the state of " + GroupName.of(what.group()) + " as of entry " + what.index()
+                                    + ", asked for " + GroupName.of(group) + " as of " + leastIndex + " at least");
                 }
                 if (callback == null || number != opening) {
                     return;

@@ -125,7 +125,7 @@ final class LeaderPreference {
             if (MemberId.node(progress.peer()).equals(preferredNode)
                     && progress.voter()
                     && core.lastIndex() - progress.matchIndex() < NEARLY_CAUGHT_UP_ENTRIES) {
-                LOG.info(
+                LOG.debug(
                         "{}: handing leadership back to {}, its preferred leader",
                         GroupName.of(groupId),
                         preferredNode);

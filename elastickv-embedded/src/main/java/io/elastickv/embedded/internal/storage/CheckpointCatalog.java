@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import java.io.IOException;
@@ -113,7 +114,7 @@ final class CheckpointCatalog {
             CheckpointManifest manifest = CheckpointManifest.decode(readManifest(path));
             if (manifest.index() != index || manifest.group() != groupId) {
                 throw new MalformedCheckpointException(
-                        0, "the manifest of index " + manifest.index() + " of group " + manifest.group());
+                        0, "the manifest of index " + manifest.index() + " of " + GroupName.of(manifest.group()));
             }
             for (CheckpointFile file : manifest.files()) {
                 lastNumber = Math.max(lastNumber, file.number());

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import java.io.IOException;
@@ -245,7 +246,8 @@ public final class CheckpointDirectory {
         }
         CheckpointManifest theirs = CheckpointManifest.decode(manifestBytes);
         if (theirs.group() != groupId) {
-            throw new IllegalArgumentException("a checkpoint of group " + theirs.group() + " for group " + groupId);
+            throw new IllegalArgumentException(
+                    "a checkpoint of " + GroupName.of(theirs.group()) + " for " + GroupName.of(groupId));
         }
         catalog.ensureDirectory();
         StagedCheckpoint begun = new StagedCheckpoint(

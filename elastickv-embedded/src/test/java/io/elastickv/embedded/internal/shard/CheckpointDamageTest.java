@@ -163,7 +163,7 @@ class CheckpointDamageTest {
         CheckpointDirectory other =
                 CheckpointDirectory.open(CheckpointFixture.copyOf(disk), CheckpointFixture.DIRECTORY, 2);
         assertThat(other.manifests()).isEmpty();
-        assertThat(other.damaged()).hasSize(2).allMatch(what -> what.contains("of group 1"));
+        assertThat(other.damaged()).hasSize(2).allMatch(what -> what.contains("of shard 1"));
         assertThatThrownBy(() -> other.stage(newest.encode())).isInstanceOf(IllegalArgumentException.class);
     }
 

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.core.EntryKind;
 import io.elastickv.embedded.internal.raft.core.HardState;
 import io.elastickv.embedded.internal.raft.core.LogEntry;
@@ -191,7 +192,7 @@ public final class GroupLog {
             remembers(at);
         }
         if (refusal != null) {
-            throw new IllegalStateException("group " + groupId + ": written, although " + refusal);
+            throw new IllegalStateException(GroupName.of(groupId) + ": written, although " + refusal);
         }
     }
 

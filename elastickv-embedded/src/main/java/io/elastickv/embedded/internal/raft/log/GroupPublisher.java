@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +45,7 @@ final class GroupPublisher {
                 batch.groups[i] = last;
                 String refusal = last.accept(batch, i);
                 if (refusal != null) {
-                    throw new LogMisuseException("group " + id + ": " + refusal);
+                    throw new LogMisuseException(GroupName.of(id) + ": " + refusal);
                 }
             }
             batch.accepted = i + 1;

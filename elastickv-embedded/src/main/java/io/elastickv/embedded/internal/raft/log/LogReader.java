@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import io.elastickv.embedded.internal.raft.core.EntryKind;
 import io.elastickv.embedded.internal.raft.core.LogEntry;
@@ -309,24 +310,27 @@ final class LogReader {
             throw corrupt(
                     path,
                     offset,
-                    "expected entry " + index + " of term " + plan.terms().termAt(index) + " of group " + plan.groupId()
-                            + ", found entry " + foundIndex + " of term " + term);
+                    "expected entry " + index + " of term " + plan.terms().termAt(index) + " of "
+                            + GroupName.of(plan.groupId()) + ", found entry " + foundIndex + " of term " + term);
         }
         if (length > options.bufferBytes()
                 && offset + length > file(sequence, path).size()) {
             // asked before so much is allocated
-            throw corrupt(path, offset, "the file ends within entry " + index + " of group " + plan.groupId());
+            throw corrupt(path, offset, "the file ends within entry " + index + " of " + GroupName.of(plan.groupId()));
         }
         crc.reset();
         crc.update(
                 buffer.duplicate().limit(record + LogFormat.RECORD_HEADER_BYTES).position(record + 4));
         byte[] payload = new byte[length];
         if (!window.copy(offset + LogFormat.RECORD_HEADER_BYTES, payload)) {
-            throw corrupt(path, offset, "the file ends within entry " + index + " of group " + plan.groupId());
+            throw corrupt(path, offset, "the file ends within entry " + index + " of " + GroupName.of(plan.groupId()));
         }
         crc.update(payload);
         if (((int) crc.getValue() ^ LogFormat.recordMask(log.salt(sequence))) != expectedCrc) {
-            throw corrupt(path, offset, "the checksum of entry " + index + " of group " + plan.groupId() + " is wrong");
+            throw corrupt(
+                    path,
+                    offset,
+                    "the checksum of entry " + index + " of " + GroupName.of(plan.groupId()) + " is wrong");
         }
         return new LogEntry(index, term, EntryKind.ofCode(kindCode), payload); // recovery knew the kind
     }

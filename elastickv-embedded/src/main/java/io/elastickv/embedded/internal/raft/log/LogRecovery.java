@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import io.elastickv.embedded.internal.raft.log.LogFormat.SegmentHeader;
 import java.io.IOException;
@@ -213,7 +214,7 @@ final class LogRecovery {
         for (GroupLog group : replay.groups()) {
             String problem = group.recovered();
             if (problem != null) {
-                throw corrupt(first.path, 0, "group " + group.groupId() + ": " + problem);
+                throw corrupt(first.path, 0, GroupName.of(group.groupId()) + ": " + problem);
             }
         }
     }

@@ -83,7 +83,7 @@ public final class NodeLog implements AutoCloseable {
      */
     public static NodeLog open(NodeLogOptions options) {
         NodeLog log = new NodeLog(options);
-        LOG.info(
+        LOG.debug(
                 "node {}: log in {} opened, {} groups, durability {}",
                 options.nodeName(),
                 options.directory(),

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.core.EntryKind;
 import io.elastickv.embedded.internal.raft.core.HardState;
 import io.elastickv.embedded.internal.raft.core.LogEntry;
@@ -140,7 +141,7 @@ final class Replay {
         }
         if (refusal != null) {
             throw new LogCorruptException(
-                    path, record, "group " + group.groupId() + ": " + refusal, LogRecovery.REMEDY);
+                    path, record, GroupName.of(group.groupId()) + ": " + refusal, LogRecovery.REMEDY);
         }
     }
 
