@@ -9,7 +9,7 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.VersionedValue;
-import io.elastickv.embedded.internal.node.CheckpointFigures;
+import io.elastickv.embedded.internal.node.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.placement.Catalog;
@@ -57,7 +57,7 @@ class CheckpointIT {
                         (i, builder) -> builder.checkpoints(64 << 10, 1 << 20).segmentBytes(SEGMENT_BYTES));
     }
 
-    private static CheckpointFigures.Counts counts(ElastickvNode node) {
+    private static CheckpointMetrics.Counts counts(ElastickvNode node) {
         return ((EmbeddedNode) node).checkpointCounts();
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ShardInfo;
-import io.elastickv.embedded.internal.node.CheckpointFigures;
+import io.elastickv.embedded.internal.node.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,7 +40,7 @@ final class HazardStateIT {
                 .startAndAwaitReady();
     }
 
-    private static CheckpointFigures.Counts counts(LocalCluster cluster, int member) {
+    private static CheckpointMetrics.Counts counts(LocalCluster cluster, int member) {
         return ((EmbeddedNode) cluster.node(member)).checkpointCounts();
     }
 

@@ -103,7 +103,7 @@ final class Bootstrap {
             if (storage != null) {
                 start(storage.replicas(), made, known, recovered == null);
                 // Later, so that it is not in the way of a start; short-lived nodes do without it.
-                threads.after(REHEARSAL_NANOS, () -> SplitRehearsal.soon(config, threads.births()));
+                threads.after(REHEARSAL_NANOS, () -> SplitWarmUp.soon(config, threads.births()));
             }
             return known;
         } catch (RuntimeException e) {

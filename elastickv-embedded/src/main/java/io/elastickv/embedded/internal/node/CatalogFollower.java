@@ -210,16 +210,16 @@ final class CatalogFollower implements CatalogMirror.Listener {
         }
         after.running().forEach((id, operation) -> {
             if (id >= before.nextOperation()) {
-                events.fire(new ClusterEvent.OperationStarted(Operations.of(operation)));
+                events.fire(new ClusterEvent.OperationStarted(OperationInfos.of(operation)));
             }
         });
         after.past().forEach(past -> {
             boolean known = before.past().stream().anyMatch(one -> one.id() == past.id());
             if (!known && past.id() >= before.nextOperation()) {
-                events.fire(new ClusterEvent.OperationStarted(Operations.begun(past)));
+                events.fire(new ClusterEvent.OperationStarted(OperationInfos.begun(past)));
             }
             if (!known) {
-                events.fire(new ClusterEvent.OperationEnded(Operations.of(past)));
+                events.fire(new ClusterEvent.OperationEnded(OperationInfos.of(past)));
             }
         });
     }

@@ -124,22 +124,22 @@ final class ChangePlanner {
     }
 
     /** The next step towards full replication without members whose directory is lost. */
-    static Step repair(Sight sight) {
-        Configuration configuration = sight.configuration();
-        if (!sight.committed()) {
+    static Step repair(Sight observations) {
+        Configuration configuration = observations.configuration();
+        if (!observations.committed()) {
             return new Rest();
         }
         for (String learner : configuration.learners()) {
             String node = MemberId.node(learner);
-            if (!sight.isLost(learner)) {
-                if (sight.hasCaughtUp(learner)) {
-                    String lost = sight.memberOn(node, configuration.voters(), true);
+            if (!observations.isLost(learner)) {
+                if (observations.hasCaughtUp(learner)) {
+                    String lost = observations.memberOn(node, configuration.voters(), true);
                     return new Change(lost != null ? new MemberChange.Remove(lost) : new MemberChange.Promote(learner));
                 }
-            } else if (sight.isAlone(learner)) {
+            } else if (observations.isAlone(learner)) {
                 // It stays until there is another: it is all that tells of the replica wanted there.
-                if (sight.reachable().contains(node)) {
-                    return sight.make(node);
+                if (observations.reachable().contains(node)) {
+                    return observations.make(node);
                 }
             } else {
                 return new Change(new MemberChange.Remove(learner));
@@ -147,14 +147,14 @@ final class ChangePlanner {
         }
         for (String voter : configuration.voters()) {
             String node = MemberId.node(voter);
-            if (!sight.isLost(voter) || sight.memberOn(node, configuration.learners(), false) != null) {
+            if (!observations.isLost(voter) || observations.memberOn(node, configuration.learners(), false) != null) {
                 continue;
             }
-            if (sight.memberOn(node, configuration.voters(), false) != null) {
+            if (observations.memberOn(node, configuration.voters(), false) != null) {
                 return new Change(new MemberChange.Remove(voter));
             }
-            if (sight.reachable().contains(node)) {
-                return sight.make(node);
+            if (observations.reachable().contains(node)) {
+                return observations.make(node);
             }
         }
         return new Rest();
@@ -166,14 +166,14 @@ final class ChangePlanner {
      *
      * @param first the members at the split
      */
-    static List<Make> unmade(Sight sight, Configuration first) {
+    static List<Make> unmade(Sight observations, Configuration first) {
         List<Make> unmade = new ArrayList<>();
         for (String member : first.members()) {
             String node = MemberId.node(member);
-            if (sight.configuration().contains(member)
-                    && !sight.isLost(member)
-                    && !sight.heard().contains(member)
-                    && sight.reachable().contains(node)) {
+            if (observations.configuration().contains(member)
+                    && !observations.isLost(member)
+                    && !observations.heard().contains(member)
+                    && observations.reachable().contains(node)) {
                 unmade.add(new Make(node, ReplicaKey.parse(MemberId.key(member))));
             }
         }
@@ -181,40 +181,40 @@ final class ChangePlanner {
     }
 
     /** The next step towards a replica on {@code node} that votes. */
-    static Step add(Sight sight, String node) {
-        Configuration configuration = sight.configuration();
-        if (!sight.directories().containsKey(node)) {
+    static Step add(Sight observations, String node) {
+        Configuration configuration = observations.configuration();
+        if (!observations.directories().containsKey(node)) {
             return new Answer(false, true, "there is no node " + node + " that stores data");
         }
-        if (sight.memberOn(node, configuration.voters(), false) != null) {
-            return sight.committed()
+        if (observations.memberOn(node, configuration.voters(), false) != null) {
+            return observations.committed()
                     ? new Answer(true, false, "there is a replica on node " + node)
                     : new Answer(false, false, "its vote is being committed");
         }
-        String learner = sight.memberOn(node, configuration.learners(), false);
+        String learner = observations.memberOn(node, configuration.learners(), false);
         if (learner != null) {
-            PeerProgress peer = sight.progress().get(learner);
+            PeerProgress peer = observations.progress().get(learner);
             return new Answer(
                     false,
                     false,
                     "the replica on node " + node + " is catching up"
                             + (peer == null ? "" : ", it has the log up to entry " + peer.matchIndex()));
         }
-        if (!sight.committed()) {
+        if (!observations.committed()) {
             return new Answer(false, false, "another change of the members is being committed");
         }
-        if (!sight.reachable().contains(node)) {
+        if (!observations.reachable().contains(node)) {
             return new Answer(false, false, "node " + node + " cannot be reached");
         }
-        return sight.make(node);
+        return observations.make(node);
     }
 
     /** The next step towards no replica on {@code node}. */
-    static Step remove(Sight sight, String node) {
-        Configuration configuration = sight.configuration();
-        String voter = sight.memberOn(node, configuration.voters(), true);
+    static Step remove(Sight observations, String node) {
+        Configuration configuration = observations.configuration();
+        String voter = observations.memberOn(node, configuration.voters(), true);
         if (voter == null) {
-            voter = sight.memberOn(node, configuration.voters(), false);
+            voter = observations.memberOn(node, configuration.voters(), false);
         }
         String member = voter;
         for (String learner : configuration.learners()) {
@@ -223,18 +223,18 @@ final class ChangePlanner {
             }
         }
         if (member == null) {
-            return sight.committed()
+            return observations.committed()
                     ? new Answer(true, false, "there is no replica on node " + node)
                     : new Answer(false, false, "the removal is being committed");
         }
         if (configuration.voters().equals(List.of(member))) {
             return new Answer(false, true, "the replica on node " + node + " is the last one");
         }
-        if (!sight.committed()) {
+        if (!observations.committed()) {
             return new Answer(false, false, "another change of the members is being committed");
         }
         Configuration without = configuration.without(member);
-        long able = without.voters().stream().filter(sight::canVote).count();
+        long able = without.voters().stream().filter(observations::canVote).count();
         if (configuration.isVoter(member) && able < without.voters().size() / 2 + 1) {
             return new Answer(
                     false,

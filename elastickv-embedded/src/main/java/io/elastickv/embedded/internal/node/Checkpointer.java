@@ -46,7 +46,7 @@ public final class Checkpointer {
     private final NodeLog log;
     private final Supplier<Collection<ReplicaGroup>> groups;
     private final CheckpointPolicy policy;
-    private final WorkPace pace;
+    private final DutyCycle pace;
     private final Executor background;
     private final Runnable pollSoon;
     private final LongSupplier nanos;
@@ -76,7 +76,7 @@ public final class Checkpointer {
             NodeLog log,
             Supplier<Collection<ReplicaGroup>> groups,
             CheckpointPolicy policy,
-            WorkPace pace,
+            DutyCycle pace,
             Executor background,
             Runnable pollSoon,
             LongSupplier nanos) {

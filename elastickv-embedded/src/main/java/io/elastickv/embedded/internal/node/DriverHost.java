@@ -10,11 +10,11 @@ import io.elastickv.embedded.internal.placement.Catalog;
 import io.elastickv.embedded.internal.placement.CatalogException;
 import io.elastickv.embedded.internal.placement.CatalogState;
 import io.elastickv.embedded.internal.placement.DryRun;
+import io.elastickv.embedded.internal.placement.Observations;
 import io.elastickv.embedded.internal.placement.PlacementDriver;
 import io.elastickv.embedded.internal.placement.RefusedException;
 import io.elastickv.embedded.internal.placement.Request;
 import io.elastickv.embedded.internal.placement.ScalingRunner;
-import io.elastickv.embedded.internal.placement.Sight;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 import io.elastickv.embedded.internal.placement.plan.Plan;
 import io.elastickv.embedded.internal.raft.core.Role;
@@ -53,7 +53,7 @@ final class DriverHost implements AutoCloseable {
     private final SteadyClock clock;
     private final ScheduledExecutorService thread;
     private final @Nullable ScalingRunner scaling;
-    private final Sight sight;
+    private final Observations observations;
     private boolean leading;
     private long scaledMillis;
 
@@ -61,7 +61,7 @@ final class DriverHost implements AutoCloseable {
      * Does nothing yet.
      *
      * @param clock in milliseconds since 1970
-     * @param sight what the driver sees
+     * @param observations what the driver sees
      * @param scaling decides about nodes; null if nobody does
      * @param tellOthers tells the other nodes that there is a later revision
      */
@@ -69,7 +69,7 @@ final class DriverHost implements AutoCloseable {
             NodeContext context,
             SteadyClock clock,
             PlacementDriver driver,
-            Sight sight,
+            Observations observations,
             @Nullable ScalingRunner scaling,
             CatalogMirror mirror,
             Reports reports,
@@ -81,7 +81,7 @@ final class DriverHost implements AutoCloseable {
         this.clock = clock;
         this.hosts = context.hosts();
         this.driver = driver;
-        this.sight = sight;
+        this.observations = observations;
         this.scaling = scaling;
         this.mirror = mirror;
         this.reports = reports;
@@ -146,7 +146,7 @@ final class DriverHost implements AutoCloseable {
         scaling.look(
                 driver.state(),
                 past -> driver.hasJustEnded(past, now),
-                sight.nodes(),
+                observations.nodes(),
                 reports.opsPerSecond(),
                 node -> driver.request(new Request.Drain(node), now),
                 now);
@@ -247,7 +247,7 @@ final class DriverHost implements AutoCloseable {
         Stream<Plan.NotDone> notDone = Stream.concat(
                 run.catalog().notDone().stream().filter(not -> not.rule().isRepair()), run.shards().notDone().stream());
         return new PlanInfo(
-                steps.stream().map(Operations::of).toList(),
+                steps.stream().map(OperationInfos::of).toList(),
                 notDone.map(not -> new PlanInfo.NotDone(
                                 not.rule().name(),
                                 not.subject().equals("shard " + Catalog.GROUP) ? "the catalog" : not.subject(),

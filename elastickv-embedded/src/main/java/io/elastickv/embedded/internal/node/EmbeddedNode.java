@@ -15,8 +15,8 @@ import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.Store;
+import io.elastickv.embedded.internal.transport.ChannelListener;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
-import io.elastickv.embedded.internal.transport.ClusterListener;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A node: owns everything and brings it up and down in order, see {@link Lifecycle}. Thread-safe. */
-public final class EmbeddedNode implements ElastickvNode, ClusterListener {
+public final class EmbeddedNode implements ElastickvNode, ChannelListener {
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedNode.class);
     private static final long EXPIRY_MILLIS = 100;
@@ -65,7 +65,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
     private final Membership membership;
     private final ControlProtocol control;
     private final NodePlacement placement;
-    private final Admission admission;
+    private final ClusterEntry entry;
     private final Gossip gossip;
     private final Departure departure;
     private final BackupService backups;
@@ -80,11 +80,11 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
         this.threads = new NodeThreads(config.name(), groups::areQuiescent);
         this.callbacks = new Callbacks(config, threads);
 
-        this.channel = new ClusterChannel(Admission.channel(config, directory), this);
+        this.channel = new ClusterChannel(ClusterEntry.channel(config, directory), this);
         this.router = new Router(
                 config.name(), channel.rpc(), channel::isConnected, config.maxOperations(), config.maxOperationBytes());
         // Whoever hears that this node's catalog is old answers with what it knows.
-        Seldom asksOthers = new Seldom(this::tellStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
+        Throttle asksOthers = new Throttle(this::tellStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
         this.store = new Store(router, callbacks.completing(), config.requestTimeout());
         this.events = new EventDispatcher(callbacks.executor());
@@ -127,7 +127,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
                 SlotMoves.Sizes.DEFAULTS,
                 version);
         this.departure = new Departure(peers, groups, channel.rpc(), control);
-        this.admission = new Admission(context, membership);
+        this.entry = new ClusterEntry(context, membership);
         this.placement = new NodePlacement(
                 context,
                 steady,
@@ -136,7 +136,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
                 control,
                 callbacks.executor(),
                 this::tellStatus,
-                admission::comeBack);
+                entry::comeBack);
         this.gossip = new Gossip(
                 context,
                 directory == null ? "" : directory.nodeId(),
@@ -180,7 +180,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
     }
 
     private static EmbeddedNode open(NodeConfig config) {
-        NodeFiles files = NodeFiles.open(config);
+        NodeDisk files = NodeDisk.open(config);
         EmbeddedNode node;
         try {
             node = new EmbeddedNode(config, files.directory(), files.log());
@@ -211,7 +211,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
         threads.every(STATUS_MILLIS, backups::expire);
         threads.everyUnlessIdle(
                 REPAIR_MILLIS, () -> membership.repair(placement.catalog().state()));
-        threads.every(EXPIRY_MILLIS, () -> router.expireWaiting(System.nanoTime(), admission::problem));
+        threads.every(EXPIRY_MILLIS, () -> router.expireWaiting(System.nanoTime(), entry::problem));
         if (storage != null) {
             storage.begin(backups::claims, this::failNode);
         }
@@ -223,11 +223,11 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
         ClusterLayout known = storage == null ? null : storage.directory().layout();
         if (storage != null && known != null) {
             channel.setClusterId(known.clusterId());
-            open(known, storage.recover(known, admission::startNetwork));
+            open(known, storage.recover(known, entry::startNetwork));
             return;
         }
-        admission.startNetwork();
-        admission.enter(formed -> open(formed, null), this::refuse);
+        entry.startNetwork();
+        entry.enter(formed -> open(formed, null), this::refuse);
     }
 
     private void refuse(String reason) {
@@ -290,7 +290,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
     public void strangerHeard(PeerAddress stranger) {
         OtherClusters others = otherClusters;
         if (others != null && lifecycle.isOpen()) {
-            threads.control(() -> threads.acting().execute(() -> others.heard(stranger, admission.hello())));
+            threads.control(() -> threads.acting().execute(() -> others.heard(stranger, entry.hello())));
         }
     }
 
@@ -327,7 +327,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
             return;
         }
         LOG.error("node {} has stopped serving: {}", name(), reason);
-        admission.stop();
+        entry.stop();
         router.shutDown("this node has stopped serving: " + reason);
         groups.end();
         events.fire(new ClusterEvent.NodeFailed(reason));
@@ -335,7 +335,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
         if (storage != null && storage.directory().layout() != null) {
             // The others take it for gone then, and replace its replicas after the grace period if nobody starts it
             // again. One that is in no cluster goes on telling the other seeds what is wrong.
-            threads.control(() -> NodeFiles.closeQuietly(channel));
+            threads.control(() -> NodeDisk.closeQuietly(channel));
         }
     }
 
@@ -375,13 +375,13 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
     public void awaitReady(Duration timeout) {
         lifecycle.awaitReady(
                 timeout,
-                admission::problem,
+                entry::problem,
                 () -> membership.hindrance(
                         view.shards(), placement.catalog().state().revision()));
     }
 
     /** What the node's checkpoints and state transfers did; null if it keeps no data. */
-    public CheckpointFigures.@Nullable Counts checkpointCounts() {
+    public CheckpointMetrics.@Nullable Counts checkpointCounts() {
         return storage == null ? null : storage.checkpoints().figures().counts();
     }
 
@@ -418,7 +418,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
     }
 
     private void end(Lifecycle.State before) {
-        admission.stop();
+        entry.stop();
         if (before == Lifecycle.State.OPEN) {
             departure.begin();
         }
@@ -439,7 +439,7 @@ public final class EmbeddedNode implements ElastickvNode, ClusterListener {
         }
         loops.close();
         backups.awaitEnd();
-        NodeFiles.closeQuietly(channel);
+        NodeDisk.closeQuietly(channel);
         if (storage != null) {
             storage.close();
         }

@@ -275,7 +275,7 @@ final class Membership implements Greeting.Members {
      * heard of by its leader, or by replicas that look for one.
      */
     private void forgetGone(CatalogState catalog) {
-        for (int group : catalog.strangers(members.all().keySet())) {
+        for (int group : catalog.orphans(members.all().keySet())) {
             boolean isHere = replicas != null && replicas.key(group) != null;
             if (!isHere && !peers.isHeardOf(group)) {
                 members.forget(group);

@@ -22,8 +22,8 @@ final class NodeCheckpoints {
     private final NodeLog log;
     private final NodeThreads threads;
     private final Map<Integer, ShardHost> shards;
-    private final CheckpointFigures figures = new CheckpointFigures();
-    private final WorkPace pace = WorkPace.steady();
+    private final CheckpointMetrics figures = new CheckpointMetrics();
+    private final DutyCycle pace = DutyCycle.steady();
     private final SnapshotFetcher fetcher;
     private final SnapshotServer server;
     private final Checkpointer checkpointer;
@@ -78,7 +78,7 @@ final class NodeCheckpoints {
                 System::nanoTime);
     }
 
-    CheckpointFigures figures() {
+    CheckpointMetrics figures() {
         return figures;
     }
 

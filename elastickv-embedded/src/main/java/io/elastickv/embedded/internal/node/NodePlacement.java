@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.node;
 import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.placement.CatalogState;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
-import io.elastickv.embedded.internal.placement.LoadBook;
 import io.elastickv.embedded.internal.placement.LoadReporter;
+import io.elastickv.embedded.internal.placement.LoadTable;
 import io.elastickv.embedded.internal.placement.PlacementDriver;
 import io.elastickv.embedded.internal.placement.ScalingRunner;
 import io.elastickv.embedded.internal.routing.Router;
@@ -69,7 +69,7 @@ final class NodePlacement implements AutoCloseable {
                 ? null
                 : new LoadReporter(
                         self, () -> Reports.metered(shards), directory::freeBytes, utilization, System::nanoTime);
-        this.reports = new Reports(self, router, channel.rpc(), clock, reporter, new LoadBook());
+        this.reports = new Reports(self, router, channel.rpc(), clock, reporter, new LoadTable());
         this.catalog = new CatalogMirror(self, channel.rpc(), threads::control);
         catalog.onChange((before, after) -> {
             version.raise(after.settings().version());
@@ -78,11 +78,12 @@ final class NodePlacement implements AutoCloseable {
             }
         });
         this.follower = new CatalogFollower(context, self, membership, this::released);
-        ClusterSight sight = new ClusterSight(config, membership, router, context.peers(), reports);
+        ClusterObservations observations =
+                new ClusterObservations(config, membership, router, context.peers(), reports);
         PlacementDriver decisions = new PlacementDriver(
                 config.driving().store().apply(new GroupCatalogStore(GroupCatalogStore.by(router), Waiting.REAL)),
-                sight,
-                new ClusterActions(router::route, control, sight::reachableReplicas, Waiting.REAL),
+                observations,
+                new ClusterActions(router::route, control, observations::reachableReplicas, Waiting.REAL),
                 new DecisionLog(self),
                 () -> CatalogState.initial(Objects.requireNonNull(membership.layout())),
                 config.driverSettings(),
@@ -92,7 +93,7 @@ final class NodePlacement implements AutoCloseable {
                 context,
                 clock,
                 decisions,
-                sight,
+                observations,
                 scaling == null
                         ? null
                         : new ScalingRunner(scaling.policy(), scaling.provisioner(), callbacks, config.graceMillis()),

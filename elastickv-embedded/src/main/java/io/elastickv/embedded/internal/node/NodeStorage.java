@@ -178,7 +178,7 @@ final class NodeStorage implements AutoCloseable {
 
     /** What the log, the checkpoints and the state transfers did. */
     NodeMetrics metrics() {
-        CheckpointFigures.Counts counts = checkpoints.figures().counts();
+        CheckpointMetrics.Counts counts = checkpoints.figures().counts();
         NodeLogStats stats = log.stats();
         return new NodeMetrics(
                 stats.fsyncs(),
@@ -199,9 +199,9 @@ final class NodeStorage implements AutoCloseable {
     @Override
     public void close() {
         diagnostics.close();
-        NodeFiles.closeQuietly(log);
+        NodeDisk.closeQuietly(log);
         hosts.values().forEach(ShardHost::close);
-        NodeFiles.closeQuietly(splitOffs);
-        NodeFiles.closeQuietly(directory);
+        NodeDisk.closeQuietly(splitOffs);
+        NodeDisk.closeQuietly(directory);
     }
 }

@@ -4,8 +4,8 @@ import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.placement.Member;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
+import io.elastickv.embedded.internal.transport.ChannelListener;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
-import io.elastickv.embedded.internal.transport.ClusterListener;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -204,7 +204,7 @@ final class OtherClusters {
         return answer;
     }
 
-    private static final class Deaf implements ClusterListener {
+    private static final class Deaf implements ChannelListener {
 
         @Override
         public void groupMessage(String from, int groupId, ByteBuffer payload) {

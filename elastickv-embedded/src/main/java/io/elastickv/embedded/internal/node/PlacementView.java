@@ -14,8 +14,8 @@ import io.elastickv.embedded.internal.placement.CatalogNode;
 import io.elastickv.embedded.internal.placement.CatalogOperation;
 import io.elastickv.embedded.internal.placement.CatalogShard;
 import io.elastickv.embedded.internal.placement.CatalogState;
-import io.elastickv.embedded.internal.placement.LoadBook;
 import io.elastickv.embedded.internal.placement.LoadInfos;
+import io.elastickv.embedded.internal.placement.LoadTable;
 import io.elastickv.embedded.internal.placement.PastOperation;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.routing.Timeouts;
@@ -103,12 +103,12 @@ final class PlacementView {
         return Long.parseLong(answer.text());
     }
 
-    private LoadBook book(Duration timeout) {
-        return LoadBook.decode(ask(Kind.LOADS, deadline(timeout)).body().toByteArray(), wallMillis.getAsLong());
+    private LoadTable book(Duration timeout) {
+        return LoadTable.decode(ask(Kind.LOADS, deadline(timeout)).body().toByteArray(), wallMillis.getAsLong());
     }
 
     ClusterLoads loads(Duration timeout) {
-        LoadBook book = book(timeout);
+        LoadTable book = book(timeout);
         long now = wallMillis.getAsLong();
         return LoadInfos.of(book, catalog.get(), now, Instant.ofEpochMilli(now));
     }
@@ -143,7 +143,7 @@ final class PlacementView {
     }
 
     List<OperationInfo> operations() {
-        return Operations.of(catalog.get());
+        return OperationInfos.of(catalog.get());
     }
 
     PlanInfo plan(Duration timeout) {

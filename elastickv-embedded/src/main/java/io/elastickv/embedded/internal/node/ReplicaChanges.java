@@ -59,7 +59,7 @@ final class ReplicaChanges {
     private final Set<Integer> making = ConcurrentHashMap.newKeySet();
 
     private final Map<Integer, String> hindrances = new ConcurrentHashMap<>();
-    private final Strangers strangers = new Strangers();
+    private final OrphanReplicas orphans = new OrphanReplicas();
     /** How often {@link #repair} was called. */
     private final AtomicInteger rounds = new AtomicInteger();
 
@@ -94,7 +94,7 @@ final class ReplicaChanges {
                     && ChangePlanner.needsRepair(status.committedConfiguration(), directories)) {
                 onLoop(host, () -> {
                     if (leads(host)) {
-                        take(host, ChangePlanner.repair(sight(host)));
+                        take(host, ChangePlanner.repair(observations(host)));
                     }
                 });
             }
@@ -110,7 +110,7 @@ final class ReplicaChanges {
     private void makeMissing(ShardHost host, int turn) {
         if (leads(host)) {
             List<ChangePlanner.Make> unmade =
-                    ChangePlanner.unmade(sight(host), host.birth().members());
+                    ChangePlanner.unmade(observations(host), host.birth().members());
             if (!unmade.isEmpty()) {
                 make(host, unmade.get(turn % unmade.size()));
             }
@@ -129,10 +129,10 @@ final class ReplicaChanges {
                 answer.accept(Answer.noLeader(""));
                 return;
             }
-            ChangePlanner.Sight sight = sight(host);
+            ChangePlanner.Sight observations = observations(host);
             ChangePlanner.Step step = request.add()
-                    ? ChangePlanner.add(sight, request.node())
-                    : ChangePlanner.remove(sight, request.node());
+                    ? ChangePlanner.add(observations, request.node())
+                    : ChangePlanner.remove(observations, request.node());
             if (step instanceof ChangePlanner.Answer known) {
                 State state = known.done() ? State.DONE : known.impossible() ? State.REFUSED : State.LATER;
                 String progress = request.add() && !known.done() ? progressOf(host, request.node()) : "";
@@ -160,13 +160,13 @@ final class ReplicaChanges {
             if (leads(host)
                     && !isMember
                     && !making.contains(shard)
-                    && strangers.isLasting(shard, node, host.loop().nowNanos())) {
+                    && orphans.isLasting(shard, node, host.loop().nowNanos())) {
                 LOG.info(
                         "node {}: {}: node {} has a replica that is no member, and is told so",
                         self,
                         GroupName.of(shard),
                         node);
-                change(host, new MemberChange.Exclude(MemberId.of(node, "0")), () -> strangers.told(shard, node));
+                change(host, new MemberChange.Exclude(MemberId.of(node, "0")), () -> orphans.told(shard, node));
             }
         });
     }
@@ -201,7 +201,7 @@ final class ReplicaChanges {
         return directories;
     }
 
-    private ChangePlanner.Sight sight(ShardHost host) {
+    private ChangePlanner.Sight observations(ShardHost host) {
         ReplicaGroup group = host.group();
         Map<String, String> directories = directories();
         Set<String> reachable = new HashSet<>();

@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.placement.Catalog;
-import io.elastickv.embedded.internal.placement.LoadBook;
 import io.elastickv.embedded.internal.placement.LoadReport;
 import io.elastickv.embedded.internal.placement.LoadReportCodec;
 import io.elastickv.embedded.internal.placement.LoadReporter;
+import io.elastickv.embedded.internal.placement.LoadTable;
 import io.elastickv.embedded.internal.placement.plan.Loads;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
@@ -39,7 +39,7 @@ final class Reports {
     private final NodeRpc rpc;
     private final LongSupplier wallMillis;
     private final @Nullable LoadReporter reporter;
-    private final LoadBook book;
+    private final LoadTable book;
 
     /**
      * Makes it.
@@ -52,7 +52,7 @@ final class Reports {
             NodeRpc rpc,
             LongSupplier wallMillis,
             @Nullable LoadReporter reporter,
-            LoadBook book) {
+            LoadTable book) {
         this.self = self;
         this.router = router;
         this.rpc = rpc;

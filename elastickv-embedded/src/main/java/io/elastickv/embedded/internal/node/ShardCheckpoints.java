@@ -37,8 +37,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     private final SnapshotFetcher fetcher;
     private final TrackedExecutor background;
     private final int retained;
-    private final WorkPace pace;
-    private final CheckpointFigures figures;
+    private final DutyCycle pace;
+    private final CheckpointMetrics figures;
     private final LongSupplier nanos;
     private final StateReaders readers;
 
@@ -62,8 +62,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             SnapshotFetcher fetcher,
             Executor background,
             int retained,
-            WorkPace pace,
-            CheckpointFigures figures,
+            DutyCycle pace,
+            CheckpointMetrics figures,
             LongSupplier nanos) {
         this.group = group;
         this.machine = machine;

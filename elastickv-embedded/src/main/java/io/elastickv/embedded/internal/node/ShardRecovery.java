@@ -315,7 +315,7 @@ public final class ShardRecovery {
                 if (entry.kind() == EntryKind.COMMAND) {
                     machine.apply(entry.index(), entry.payload());
                 } else {
-                    machine.passOver(entry.index());
+                    machine.skip(entry.index());
                 }
                 applied = entry.index();
                 appliedTerm = entry.term();

@@ -55,8 +55,8 @@ public final class SnapshotServer {
     private final Executor readers;
     private final Timer timer;
     private final LongSupplier nanos;
-    private final Pacer pacer;
-    private final CheckpointFigures figures;
+    private final RateLimiter pacer;
+    private final CheckpointMetrics figures;
     private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
     private final AtomicLong nextLease;
 
@@ -76,13 +76,13 @@ public final class SnapshotServer {
             Timer timer,
             LongSupplier nanos,
             long bytesPerSecond,
-            CheckpointFigures figures) {
+            CheckpointMetrics figures) {
         this.shards = shards;
         this.wanted = wanted;
         this.readers = readers;
         this.timer = timer;
         this.nanos = nanos;
-        this.pacer = new Pacer(bytesPerSecond, nanos);
+        this.pacer = new RateLimiter(bytesPerSecond, nanos);
         this.figures = figures;
         // Not those of before a restart, of which a reader may still ask.
         this.nextLease = new AtomicLong(nanos.getAsLong());

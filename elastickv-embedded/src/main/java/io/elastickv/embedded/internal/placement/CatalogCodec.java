@@ -159,18 +159,18 @@ final class CatalogCodec {
                         in.getLong()));
     }
 
-    static byte[] encode(Grave grave) {
+    static byte[] encode(Tombstone tombstone) {
         return bytes(out -> {
-            out.putInt(grave.shard());
-            out.putShort(grave.nodes().size()).putEach(grave.nodes(), out::putText);
+            out.putInt(tombstone.shard());
+            out.putShort(tombstone.nodes().size()).putEach(tombstone.nodes(), out::putText);
         });
     }
 
-    static Grave grave(String key, byte[] value) {
+    static Tombstone tombstone(String key, byte[] value) {
         return read(key, value, in -> {
             int shard = in.getInt();
             List<String> nodes = in.getList(in.getShort(), in::getText);
-            return new Grave(shard, nodes);
+            return new Tombstone(shard, nodes);
         });
     }
 

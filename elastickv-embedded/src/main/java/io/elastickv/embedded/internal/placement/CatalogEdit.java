@@ -14,7 +14,7 @@ final class CatalogEdit {
     private final Map<String, @Nullable CatalogNode> nodes = new TreeMap<>();
     private final Map<Integer, @Nullable CatalogShard> shards = new TreeMap<>();
     private final Map<Long, @Nullable CatalogOperation> running = new TreeMap<>();
-    private final Map<Integer, @Nullable Grave> graves = new TreeMap<>();
+    private final Map<Integer, @Nullable Tombstone> tombstones = new TreeMap<>();
     private final List<PastOperation> ended = new ArrayList<>();
     private CatalogSettings settings;
     private int nextShard;
@@ -82,8 +82,8 @@ final class CatalogEdit {
         return this;
     }
 
-    CatalogEdit put(Grave grave) {
-        graves.put(grave.shard(), grave.nodes().isEmpty() ? null : grave);
+    CatalogEdit put(Tombstone tombstone) {
+        tombstones.put(tombstone.shard(), tombstone.nodes().isEmpty() ? null : tombstone);
         return this;
     }
 
@@ -107,7 +107,7 @@ final class CatalogEdit {
         return nodes.isEmpty()
                 && shards.isEmpty()
                 && running.isEmpty()
-                && graves.isEmpty()
+                && tombstones.isEmpty()
                 && ended.isEmpty()
                 && settings.equals(from.settings())
                 && nextShard == from.nextShard()
@@ -137,8 +137,8 @@ final class CatalogEdit {
                 shard == null ? null : CatalogCodec.encode(shard))));
         running.forEach((id, operation) -> entries.add(
                 entry(CatalogKeys.operation(id), operation == null ? null : CatalogCodec.encode(operation))));
-        graves.forEach((shard, grave) ->
-                entries.add(entry(CatalogKeys.grave(shard), grave == null ? null : CatalogCodec.encode(grave))));
+        tombstones.forEach((shard, tombstone) -> entries.add(
+                entry(CatalogKeys.tombstone(shard), tombstone == null ? null : CatalogCodec.encode(tombstone))));
         for (PastOperation past : ended) {
             entries.add(entry(CatalogKeys.past(past.id()), CatalogCodec.encode(past)));
         }

@@ -23,7 +23,8 @@ public final class CatalogKeys {
     static final String SHARD = PREFIX + "shard/";
     static final String OPERATION = PREFIX + "op/";
     static final String PAST = PREFIX + "past/";
-    static final String GRAVE = PREFIX + "grave/";
+    /** The word in the key is part of the released format. */
+    static final String TOMBSTONE = PREFIX + "grave/";
 
     private CatalogKeys() {}
 
@@ -43,8 +44,8 @@ public final class CatalogKeys {
         return PAST + padded(id, 12);
     }
 
-    static String grave(int shard) {
-        return GRAVE + padded(shard, 6);
+    static String tombstone(int shard) {
+        return TOMBSTONE + padded(shard, 6);
     }
 
     private static String padded(long number, int digits) {

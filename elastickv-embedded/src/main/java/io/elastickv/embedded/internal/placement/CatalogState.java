@@ -42,7 +42,7 @@ public final class CatalogState {
     private final SortedMap<Integer, CatalogShard> shards;
     private final SortedMap<Long, CatalogOperation> running;
     private final List<PastOperation> past;
-    private final SortedMap<Integer, Grave> graves;
+    private final SortedMap<Integer, Tombstone> tombstones;
     private final CatalogSettings settings;
     private final CatalogShard self;
     private final CatalogCodec.Counters counters;
@@ -54,7 +54,7 @@ public final class CatalogState {
         SortedMap<Integer, CatalogShard> shards = new TreeMap<>();
         SortedMap<Long, CatalogOperation> running = new TreeMap<>();
         SortedMap<Long, PastOperation> past = new TreeMap<>();
-        SortedMap<Integer, Grave> graves = new TreeMap<>();
+        SortedMap<Integer, Tombstone> tombstones = new TreeMap<>();
         CatalogSettings settings = new CatalogSettings(1, Automation.ALL, 1);
         CatalogShard self = group(null);
         CatalogCodec.Counters counters = new CatalogCodec.Counters(0, 1);
@@ -80,9 +80,9 @@ public final class CatalogState {
             } else if (key.startsWith(CatalogKeys.PAST)) {
                 long id = number(key, CatalogKeys.PAST);
                 put(key, past, id, value == null ? null : CatalogCodec.past(key, value), PastOperation::id);
-            } else if (key.startsWith(CatalogKeys.GRAVE)) {
-                int id = (int) number(key, CatalogKeys.GRAVE);
-                put(key, graves, id, value == null ? null : CatalogCodec.grave(key, value), Grave::shard);
+            } else if (key.startsWith(CatalogKeys.TOMBSTONE)) {
+                int id = (int) number(key, CatalogKeys.TOMBSTONE);
+                put(key, tombstones, id, value == null ? null : CatalogCodec.tombstone(key, value), Tombstone::shard);
             } else {
                 throw new IllegalArgumentException("the catalog has a record '" + key + "' that is not known");
             }
@@ -115,7 +115,7 @@ public final class CatalogState {
         nodes = Collections.unmodifiableSortedMap(draft.nodes);
         shards = Collections.unmodifiableSortedMap(draft.shards);
         running = Collections.unmodifiableSortedMap(draft.running);
-        graves = Collections.unmodifiableSortedMap(draft.graves);
+        tombstones = Collections.unmodifiableSortedMap(draft.tombstones);
         settings = draft.settings;
         self = draft.self;
         counters = draft.counters;
@@ -234,7 +234,7 @@ public final class CatalogState {
         draft.shards = new TreeMap<>(shards);
         draft.running = new TreeMap<>(running);
         past.forEach(one -> draft.past.put(one.id(), one));
-        draft.graves = new TreeMap<>(graves);
+        draft.tombstones = new TreeMap<>(tombstones);
         draft.settings = settings;
         draft.self = self;
         draft.counters = counters;
@@ -318,8 +318,8 @@ public final class CatalogState {
     }
 
     /** The shards that are no more, as far as replicas of them may be left, by number. */
-    public SortedMap<Integer, Grave> graves() {
-        return graves;
+    public SortedMap<Integer, Tombstone> tombstones() {
+        return tombstones;
     }
 
     /** The settings. */
@@ -341,13 +341,13 @@ public final class CatalogState {
      * Those of the groups that are no shards of this catalog, and that no operation of it makes or deletes: what is left of a merge,
      * or was made by a split that was taken for undone. One that is newer than this catalog is none.
      */
-    public Set<Integer> strangers(Set<Integer> groups) {
-        Set<Integer> strangers = new TreeSet<>(groups);
-        strangers.removeIf(id -> id < 0 || id >= nextShard() || shards.containsKey(id));
-        if (!strangers.isEmpty()) {
-            strangers.removeAll(busyGroups());
+    public Set<Integer> orphans(Set<Integer> groups) {
+        Set<Integer> orphans = new TreeSet<>(groups);
+        orphans.removeIf(id -> id < 0 || id >= nextShard() || shards.containsKey(id));
+        if (!orphans.isEmpty()) {
+            orphans.removeAll(busyGroups());
         }
-        return strangers;
+        return orphans;
     }
 
     /** The groups that operations work on: no two work on the same one. */

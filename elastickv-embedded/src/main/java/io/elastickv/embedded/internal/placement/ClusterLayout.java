@@ -226,7 +226,7 @@ public final class ClusterLayout {
         return with(other.roster).merged(other.successions);
     }
 
-    /** With these successions too, those of strangers left out; this one if none is new. */
+    /** With these successions too, those of orphans left out; this one if none is new. */
     public ClusterLayout merged(List<Succession> others) {
         Map<String, Succession> all = new LinkedHashMap<>();
         for (Succession one : successions) {

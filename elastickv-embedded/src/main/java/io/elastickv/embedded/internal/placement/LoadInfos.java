@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link LoadBook} as applications see it. */
+/** A {@link LoadTable} as applications see it. */
 public final class LoadInfos {
 
     private LoadInfos() {}
@@ -27,8 +27,8 @@ public final class LoadInfos {
      * @param nowMillis by the clock that the book goes by
      * @param asOf for the answer
      */
-    public static ClusterLoads of(LoadBook book, CatalogState catalog, long nowMillis, Instant asOf) {
-        SortedMap<Integer, ShardFigures> shards = book.shards(nowMillis);
+    public static ClusterLoads of(LoadTable book, CatalogState catalog, long nowMillis, Instant asOf) {
+        SortedMap<Integer, ShardLoadStats> shards = book.shards(nowMillis);
         List<ShardLoadInfo> shardInfos = new ArrayList<>();
         catalog.shards().values().stream()
                 .sorted(Comparator.comparingInt(shard -> shard.slots().first()))
@@ -36,7 +36,7 @@ public final class LoadInfos {
         return new ClusterLoads(asOf, nodes(book.nodes(nowMillis), catalog), shardInfos);
     }
 
-    private static ShardLoadInfo of(CatalogShard shard, @Nullable ShardFigures figures) {
+    private static ShardLoadInfo of(CatalogShard shard, @Nullable ShardLoadStats figures) {
         if (figures == null) {
             return new ShardLoadInfo(
                     shard.id(), List.of(shard.slots()), Optional.empty(), 0, 0, 0, 0, 0, 0, 0, List.of());
@@ -69,10 +69,10 @@ public final class LoadInfos {
         return keys;
     }
 
-    private static List<NodeLoadInfo> nodes(Map<String, NodeFigures> nodes, CatalogState catalog) {
+    private static List<NodeLoadInfo> nodes(Map<String, NodeLoadStats> nodes, CatalogState catalog) {
         double sum = 0;
         int active = 0;
-        for (NodeFigures node : nodes.values()) {
+        for (NodeLoadStats node : nodes.values()) {
             CatalogNode known = catalog.nodes().get(node.node());
             if (known == null || known.lifecycle() == NodeState.Lifecycle.ACTIVE) {
                 active++;

@@ -164,7 +164,7 @@ final class MergeSteps implements Steps {
                 // Any node may have a replica of it left, such as one that was removed from it and has not heard of
                 // that:
                 // once the shard is deleted there is nobody to tell it.
-                edit.put(new Grave(
+                edit.put(new Tombstone(
                         right.id(), List.copyOf(scene.catalog().nodes().keySet())));
             } else {
                 edit.put(right.owning(
@@ -198,8 +198,8 @@ final class MergeSteps implements Steps {
     }
 
     private static Advance delete(Operation.MergeShards merge, Scene scene, Attempt attempt) {
-        Grave grave = scene.catalog().graves().get(merge.right());
-        List<String> all = grave == null ? List.of() : grave.nodes();
+        Tombstone tombstone = scene.catalog().tombstones().get(merge.right());
+        List<String> all = tombstone == null ? List.of() : tombstone.nodes();
         List<String> up = all.stream().filter(scene::isUp).toList();
         if (!up.isEmpty()
                 && !attempt.heard(scene.actions().removeShard(merge.right(), up), scene.now())
@@ -209,7 +209,7 @@ final class MergeSteps implements Steps {
         // Those that are away do it when they are back.
         List<String> left = all.stream().filter(node -> !up.contains(node)).toList();
         return Advance.done("", edit -> {
-            edit.put(new Grave(merge.right(), left));
+            edit.put(new Tombstone(merge.right(), left));
             merged(edit, merge, scene);
         });
     }

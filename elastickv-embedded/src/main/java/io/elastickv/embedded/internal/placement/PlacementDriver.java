@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 public final class PlacementDriver {
 
     private final CatalogStore store;
-    private final Sight sight;
+    private final Observations observations;
     private final Actions actions;
     private final EventSink events;
     private final Supplier<CatalogState> initial;
@@ -48,14 +48,14 @@ public final class PlacementDriver {
      */
     public PlacementDriver(
             CatalogStore store,
-            Sight sight,
+            Observations observations,
             Actions actions,
             EventSink events,
             Supplier<CatalogState> initial,
             DriverSettings settings,
             Executor executor) {
         this.store = store;
-        this.sight = sight;
+        this.observations = observations;
         this.actions = actions;
         this.events = events;
         this.initial = initial;
@@ -81,7 +81,7 @@ public final class PlacementDriver {
         }
         load(now);
         CatalogSettings settings = state.settings();
-        int common = sight.versionOf(state.nodes().keySet());
+        int common = observations.versionOf(state.nodes().keySet());
         if (common > settings.version()) {
             commit(state.edit().put(settings.withVersion(common)).toDelta(now));
         }
@@ -124,7 +124,7 @@ public final class PlacementDriver {
         load(now);
         Scene scene = scene(now);
         CatalogEdit edit = state.edit();
-        Requests requests = new Requests(scene, edit);
+        RequestHandler requests = new RequestHandler(scene, edit);
         Changes changes = new Changes();
         long id = 0;
         if (request instanceof Request.Join join) {
@@ -144,7 +144,7 @@ public final class PlacementDriver {
             id = requests.known(request);
             if (id == 0) {
                 Operation operation = requests.operation(request);
-                new Admission(scene).admit(operation);
+                new OperationChecks(scene).admit(operation);
                 id = begin(operation, "it was asked for", CatalogOperation.OPERATOR, edit, changes, now);
             }
         }
@@ -161,11 +161,11 @@ public final class PlacementDriver {
     public DryRun plan(long now) throws CatalogException {
         load(now);
         Scene scene = scene(now);
-        Views views = new Views(scene, sight.sizes());
-        Admission admission = new Admission(scene);
-        Plan self = admitted(planForSelf(views, now), admission);
+        Views views = new Views(scene, observations.sizes());
+        OperationChecks checks = new OperationChecks(scene);
+        Plan self = admitted(planForSelf(views, now), checks);
         return new DryRun(
-                admitted(Planner.plan(views.shards(), sight.loads(), now), admission),
+                admitted(Planner.plan(views.shards(), observations.loads(), now), checks),
                 self,
                 List.copyOf(state.running().values()),
                 stepping.progress());
@@ -180,12 +180,12 @@ public final class PlacementDriver {
     }
 
     /** The plan with what would be refused, as the planner does not see all, among what is not done. */
-    private static Plan admitted(Plan plan, Admission admission) {
+    private static Plan admitted(Plan plan, OperationChecks checks) {
         List<Plan.Step> steps = new ArrayList<>();
         List<Plan.NotDone> notDone = new ArrayList<>(plan.notDone());
         for (Plan.Step step : plan.operations()) {
             try {
-                admission.admit(step.operation());
+                checks.admit(step.operation());
                 steps.add(step);
             } catch (RefusedException e) {
                 notDone.add(new Plan.NotDone(
@@ -213,7 +213,7 @@ public final class PlacementDriver {
     }
 
     private Scene scene(long now) {
-        return new Scene(state, sight.members(), sight.nodes(), actions, settings, tenure, now);
+        return new Scene(state, observations.members(), observations.nodes(), actions, settings, tenure, now);
     }
 
     private void load(long now) throws CatalogException {
@@ -278,15 +278,15 @@ public final class PlacementDriver {
 
     private boolean begin(long now) throws CatalogException {
         Scene scene = scene(now);
-        Views views = new Views(scene, sight.sizes());
+        Views views = new Views(scene, observations.sizes());
         List<Plan.Step> steps = new ArrayList<>(planForSelf(views, now).operations());
-        steps.addAll(Planner.plan(views.shards(), sight.loads(), now).operations());
+        steps.addAll(Planner.plan(views.shards(), observations.loads(), now).operations());
         CatalogEdit edit = state.edit();
         Changes changes = new Changes();
-        Admission admission = new Admission(scene);
+        OperationChecks checks = new OperationChecks(scene);
         for (Plan.Step step : steps) {
             try {
-                admission.admit(step.operation());
+                checks.admit(step.operation());
                 begin(step.operation(), step.reason(), step.rule().name(), edit, changes, now);
             } catch (RefusedException e) {
                 // What the planner does not see: it is planned again if it is still needed.
@@ -315,7 +315,7 @@ public final class PlacementDriver {
         Views views = new Views(scene, Map.of());
         for (NodeState node : views.nodes()) {
             CatalogNode known = state.nodes().get(node.name());
-            NodeSight seen = scene.nodes().get(node.name());
+            ObservedNode seen = scene.nodes().get(node.name());
             if (known != null && seen != null && seen.up()) {
                 follow(known, seen, edit, changes, now);
             } else if (views.isLost(node)) {
@@ -328,9 +328,10 @@ public final class PlacementDriver {
         }
         if (now - straysMillis >= settings.strayMillis()) {
             straysMillis = now;
-            Strays.bury(scene, edit);
-            for (Map.Entry<Integer, Members> stray : Strays.find(scene).entrySet()) {
-                String decided = Strays.settle(stray.getKey(), stray.getValue(), scene);
+            OrphanGroups.bury(scene, edit);
+            for (Map.Entry<Integer, ReplicaSet> orphan :
+                    OrphanGroups.find(scene).entrySet()) {
+                String decided = OrphanGroups.settle(orphan.getKey(), orphan.getValue(), scene);
                 if (decided != null) {
                     changes.decided.add(decided);
                     break;
@@ -340,7 +341,7 @@ public final class PlacementDriver {
         commit(edit, changes, now);
     }
 
-    private static void follow(CatalogNode known, NodeSight seen, CatalogEdit edit, Changes changes, long now) {
+    private static void follow(CatalogNode known, ObservedNode seen, CatalogEdit edit, Changes changes, long now) {
         CatalogNode next = known;
         if (known.lifecycle() == NodeState.Lifecycle.JOINING) {
             next = next.with(NodeState.Lifecycle.ACTIVE, now);
@@ -350,7 +351,7 @@ public final class PlacementDriver {
             next = next.withZone(seen.zone());
             changes.decided.add("node " + known.name() + " is in zone '" + seen.zone() + "'");
         }
-        NodeSight.Address moved = seen.moved();
+        ObservedNode.Address moved = seen.moved();
         if (moved != null && (!moved.host().equals(known.host()) || moved.port() != known.port())) {
             next = next.at(moved.host(), moved.port());
             changes.decided.add(

@@ -73,7 +73,7 @@ public final class ScalingRunner {
     public void look(
             CatalogState catalog,
             Predicate<PastOperation> lately,
-            Map<String, NodeSight> seen,
+            Map<String, ObservedNode> seen,
             Map<String, Double> opsPerSecond,
             Drains drains,
             long now)
@@ -89,8 +89,8 @@ public final class ScalingRunner {
         }
         List<Scaling.Node> nodes = new ArrayList<>();
         for (CatalogNode node : catalog.nodes().values()) {
-            NodeSight sight = seen.get(node.name());
-            if (sight != null && !sight.up() && now - sight.sinceMillis() >= graceMillis) {
+            ObservedNode observations = seen.get(node.name());
+            if (observations != null && !observations.up() && now - observations.sinceMillis() >= graceMillis) {
                 continue; // still a member as long as nobody can take its replicas, which is what others are needed for
             }
             Double ops = opsPerSecond.get(node.name());
@@ -98,7 +98,7 @@ public final class ScalingRunner {
                     node.name(),
                     node.zone(),
                     node.lifecycle(),
-                    sight != null && sight.up() && ops != null,
+                    observations != null && observations.up() && ops != null,
                     node.joinedMillis(),
                     ops == null ? 0 : ops));
         }

@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
  */
 record Scene(
         CatalogState catalog,
-        Map<Integer, Members> members,
-        Map<String, NodeSight> nodes,
+        Map<Integer, ReplicaSet> members,
+        Map<String, ObservedNode> nodes,
         Actions actions,
         DriverSettings settings,
         Tenure tenure,
         long now) {
 
     boolean isUp(String node) {
-        NodeSight seen = nodes.get(node);
+        ObservedNode seen = nodes.get(node);
         return seen != null && seen.up();
     }
 
@@ -38,13 +38,13 @@ record Scene(
     /** Who leads a group, as far as it is seen. */
     @Nullable
     String leaderOf(int group) {
-        Members known = members.get(group);
+        ReplicaSet known = members.get(group);
         return known == null ? null : known.leader();
     }
 
     @Nullable
     ReplicaState replica(int group, String node) {
-        Members known = members.get(group);
+        ReplicaSet known = members.get(group);
         return known == null ? null : known.on(node);
     }
 
@@ -52,7 +52,7 @@ record Scene(
     @Nullable
     String heir(int group, String node) {
         CatalogShard shard = catalog.group(group);
-        Members known = members.get(group);
+        ReplicaSet known = members.get(group);
         String best = null;
         for (ReplicaState replica : known == null ? List.<ReplicaState>of() : known.replicas()) {
             String other = replica.node();
@@ -72,9 +72,9 @@ record Scene(
         Set<Integer> groups = new TreeSet<>(catalog.shards().keySet());
         groups.add(Catalog.GROUP);
         groups.addAll(members.keySet());
-        groups.removeAll(catalog.graves().keySet());
+        groups.removeAll(catalog.tombstones().keySet());
         for (int group : groups) {
-            Members known = members.get(group);
+            ReplicaSet known = members.get(group);
             if (known == null || (known.leader() == null && !known.replicas().isEmpty())) {
                 return "nothing certain is known of the replicas of " + GroupName.of(group);
             }

@@ -26,7 +26,7 @@ final class Views {
         }
     }
 
-    private NodeState state(CatalogNode node, @Nullable NodeSight seen) {
+    private NodeState state(CatalogNode node, @Nullable ObservedNode seen) {
         boolean up = seen != null && seen.up();
         return new NodeState(
                 node.name(),
@@ -87,7 +87,7 @@ final class Views {
     }
 
     private ShardState state(CatalogShard shard) {
-        Members known = scene.members().get(shard.id());
+        ReplicaSet known = scene.members().get(shard.id());
         return new ShardState(
                 shard.id(),
                 shard.epoch(),

@@ -4,7 +4,7 @@
  * io.elastickv.embedded.internal.placement.CatalogState} kept by a group of its own,
  * and changed by one {@link io.elastickv.embedded.internal.placement.PlacementDriver}: it carries out what the planner (package
  * {@code plan}) plans and what is asked for, as operations in persisted steps. What it works with are ports: {@link
- * io.elastickv.embedded.internal.placement.CatalogStore}, {@link io.elastickv.embedded.internal.placement.Sight}, {@link
+ * io.elastickv.embedded.internal.placement.CatalogStore}, {@link io.elastickv.embedded.internal.placement.Observations}, {@link
  * io.elastickv.embedded.internal.placement.Actions}, {@link io.elastickv.embedded.internal.placement.EventSink}.
  */
 @NullMarked

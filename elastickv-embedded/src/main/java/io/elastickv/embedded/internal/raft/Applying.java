@@ -129,7 +129,7 @@ final class Applying {
         if (entry.kind() == EntryKind.COMMAND) {
             return stateMachine.apply(entry.index(), entry.payload());
         }
-        stateMachine.passOver(entry.index());
+        stateMachine.skip(entry.index());
         // A configuration is in effect since it was appended: its result only says that it is committed.
         return entry.kind() == EntryKind.CONFIGURATION ? entry.kind() : null;
     }

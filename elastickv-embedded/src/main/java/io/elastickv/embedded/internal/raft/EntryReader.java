@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.raft;
 import io.elastickv.embedded.internal.raft.core.LogEntry;
 import io.elastickv.embedded.internal.raft.log.EntriesGoneException;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
-import io.elastickv.embedded.internal.raft.log.ReadCallback;
+import io.elastickv.embedded.internal.raft.log.LogReadCallback;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -20,7 +20,7 @@ final class EntryReader {
 
     /** Gives the entries to {@code consumer}, on the loop; none if the log has them no more. */
     void read(long fromIndex, long toIndex, int maxEntries, long maxBytes, Consumer<List<LogEntry>> consumer) {
-        log.read(fromIndex, toIndex, maxEntries, maxBytes, new ReadCallback() {
+        log.read(fromIndex, toIndex, maxEntries, maxBytes, new LogReadCallback() {
             @Override
             public void entries(List<LogEntry> entries) {
                 group.loop().executeUnlessEnded(() -> {

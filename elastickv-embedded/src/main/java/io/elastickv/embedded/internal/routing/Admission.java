@@ -25,7 +25,7 @@ final class Admission {
      */
     private static final int MAX_PATIENT = 4096;
 
-    private record Waiting(Operation operation, int bytes, Runnable start) {}
+    private record Waiting(ShardOperation operation, int bytes, Runnable start) {}
 
     private final int maxOperations;
     private final long maxBytes;
@@ -48,7 +48,7 @@ final class Admission {
      * Admits {@code operation} if there is room, and nobody waits for it already who is as patient. Large ones pass nobody, or
      * those who are refused and come again would leave no room to those who wait.
      */
-    boolean take(Operation operation, int operationBytes) {
+    boolean take(ShardOperation operation, int operationBytes) {
         boolean passes = operationBytes < LARGE_BYTES && !operation.patient;
         return (passes || lineOf(operationBytes).isEmpty()) && fits(operation, operationBytes);
     }
@@ -57,7 +57,7 @@ final class Admission {
         return operationBytes < LARGE_BYTES ? waiting : waitingLarge;
     }
 
-    private boolean fits(Operation operation, int operationBytes) {
+    private boolean fits(ShardOperation operation, int operationBytes) {
         if (operation.patient && patientOperations.incrementAndGet() > MAX_PATIENT) {
             patientOperations.decrementAndGet();
             return false;
@@ -86,7 +86,7 @@ final class Admission {
     }
 
     /** Admits {@code operation}, for which there was no room, as soon as there is, in turn; then {@code start} is run. */
-    void await(Operation operation, int operationBytes, Runnable start) {
+    void await(ShardOperation operation, int operationBytes, Runnable start) {
         lineOf(operationBytes).add(new Waiting(operation, operationBytes, start));
         admitWaiting(); // there may be room by now, and nobody else who would see that
     }
@@ -143,8 +143,8 @@ final class Admission {
     }
 
     /** Gives back what {@code operation} holds; idempotent. */
-    void release(Operation operation) {
-        if (operation instanceof Operation.Write write) {
+    void release(ShardOperation operation) {
+        if (operation instanceof ShardOperation.Write write) {
             sent(write);
         }
         if (operation.admittedBytes >= 0) {
@@ -162,7 +162,7 @@ final class Admission {
      * Whether a large command may be sent now: on its way it is in memory several times. Those that may not wait, instead of
      * being refused again and again by a leader that is busy with the others. To be followed by {@link #sent}.
      */
-    boolean maySend(Operation.Write write) {
+    boolean maySend(ShardOperation.Write write) {
         if (write.admittedBytes < LARGE_BYTES || write.sendingBytes > 0) {
             return true;
         }
@@ -174,7 +174,7 @@ final class Admission {
     }
 
     /** The command is not on its way any more; idempotent. */
-    void sent(Operation.Write write) {
+    void sent(ShardOperation.Write write) {
         if (write.sendingBytes > 0) {
             sending.giveBack(write.sendingBytes);
             write.sendingBytes = 0;

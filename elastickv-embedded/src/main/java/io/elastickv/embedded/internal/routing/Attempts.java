@@ -48,7 +48,7 @@ final class Attempts {
     interface Outcomes {
         /** A command's attempt has ended; with a result, or how else. */
         void onWriteAnswer(
-                Operation.Write write,
+                ShardOperation.Write write,
                 int attempt,
                 Status status,
                 @Nullable String hint,
@@ -56,7 +56,11 @@ final class Attempts {
 
         /** A query's attempt has ended; with a result, or how else. */
         void onReadAnswer(
-                Operation.Read read, int attempt, Status status, @Nullable String hint, @Nullable QueryResult result);
+                ShardOperation.Read read,
+                int attempt,
+                Status status,
+                @Nullable String hint,
+                @Nullable QueryResult result);
     }
 
     private final String self;
@@ -105,7 +109,7 @@ final class Attempts {
      * Proposes {@code envelope} here if the leader may be here, else asks another node to: the leader, or if that does not
      * answer another replica, which hands it on if it can.
      */
-    void write(Operation.Write write, byte[] envelope, long timeoutNanos) {
+    void write(ShardOperation.Write write, byte[] envelope, long timeoutNanos) {
         int attempt = write.currentAttempt;
         ShardEndpoint endpoint = local;
         String leader = route.leader();
@@ -156,7 +160,7 @@ final class Attempts {
     }
 
     /** Asks the replica here if it serves, else another one; for a relieved key whoever's turn it is. */
-    void read(Operation.Read read, long timeoutNanos) {
+    void read(ShardOperation.Read read, long timeoutNanos) {
         int attempt = read.currentAttempt;
         ShardEndpoint endpoint = local;
         boolean serves = endpoint != null
@@ -216,7 +220,7 @@ final class Attempts {
      * Whether to try it by way of others though there is a replica here: every other time, as that one may be cut off from a
      * leader that the others reach.
      */
-    private static boolean goesRound(Operation operation) {
+    private static boolean goesRound(ShardOperation operation) {
         return operation.attemptsHere % 2 == 0;
     }
 
@@ -233,17 +237,17 @@ final class Attempts {
                 };
     }
 
-    private void failed(Operation operation, int attempt, String problem) {
+    private void failed(ShardOperation operation, int attempt, String problem) {
         if (operation.holder == outcomes && operation.currentAttempt == attempt) {
             operation.lastProblem = problem;
         }
     }
 
-    private static int slotOf(Operation operation) {
-        return operation.slot == Operation.NO_SLOT ? RouterProtocol.NO_SLOT : operation.slot;
+    private static int slotOf(ShardOperation operation) {
+        return operation.slot == ShardOperation.NO_SLOT ? RouterProtocol.NO_SLOT : operation.slot;
     }
 
-    private @Nullable String readerOfRelieved(Operation.Read read) {
+    private @Nullable String readerOfRelieved(ShardOperation.Read read) {
         Set<Bytes> relieved = route.relieved();
         if (relieved.isEmpty()
                 || read.maxStalenessNanos != 0
@@ -255,7 +259,7 @@ final class Attempts {
         return lastReader; // if null, as with any other key
     }
 
-    private boolean freshEnough(Operation.Read read, ShardEndpoint endpoint) {
+    private boolean freshEnough(ShardOperation.Read read, ShardEndpoint endpoint) {
         if (read.maxStalenessNanos == 0 || read.anyStaleness()) {
             return read.anyStaleness();
         }
@@ -272,7 +276,7 @@ final class Attempts {
     }
 
     /** The leader; but a silent one may lead no more, and the others may know who does. */
-    private String leaderOrNext(@Nullable String leader, Operation operation) {
+    private String leaderOrNext(@Nullable String leader, ShardOperation operation) {
         if (leader == null || leader.equals(self)) {
             return nextTarget();
         }

@@ -54,8 +54,8 @@ final class ClientSession {
         opening = true;
         long now = loop.nowNanos();
         // It serves all that wait, so it is tried for as long as any of them has time.
-        client.take(new Operation.Write(
-                Operation.NO_SLOT, new Command.OpenSession(self), now, now + UPKEEP_NANOS, new Completion<>() {
+        client.take(new ShardOperation.Write(
+                ShardOperation.NO_SLOT, new Command.OpenSession(self), now, now + UPKEEP_NANOS, new Completion<>() {
                     @Override
                     public void success(CommandResult result) {
                         opening = false;
@@ -97,8 +97,8 @@ final class ClientSession {
             return;
         }
         long now = loop.nowNanos();
-        client.take(new Operation.Write(
-                Operation.NO_SLOT, new Command.EvictExpired(List.of()), now, now + nanos, new Completion<>() {
+        client.take(new ShardOperation.Write(
+                ShardOperation.NO_SLOT, new Command.EvictExpired(List.of()), now, now + nanos, new Completion<>() {
                     @Override
                     public void success(CommandResult result) {
                         then.run();
@@ -115,8 +115,8 @@ final class ClientSession {
     /** Lets the shard forget the results of a session that is not used any more: an empty command says that all have arrived. */
     private void acknowledgeAll(SessionWindow.Session former) {
         long now = loop.nowNanos();
-        Operation.Write last = new Operation.Write(
-                Operation.NO_SLOT, new Command.DeleteAll(List.of()), now, now + UPKEEP_NANOS, new Completion<>() {
+        ShardOperation.Write last = new ShardOperation.Write(
+                ShardOperation.NO_SLOT, new Command.DeleteAll(List.of()), now, now + UPKEEP_NANOS, new Completion<>() {
                     @Override
                     public void success(CommandResult result) {
                         // Nothing is left to do.
@@ -139,7 +139,7 @@ final class ClientSession {
     }
 
     /** Whether {@code write} has its number, or needs none; if not it waits for a session that has room. */
-    boolean number(Operation.Write write) {
+    boolean number(ShardOperation.Write write) {
         if (write.sessionId != 0
                 || write.command instanceof Command.OpenSession
                 || write.command instanceof Command.AdvanceTime) {
@@ -159,7 +159,7 @@ final class ClientSession {
     }
 
     /** The command with its number. Anew for each attempt: the bytes of an earlier one may be in the log, stamped with its time. */
-    byte[] encode(Operation.Write write) {
+    byte[] encode(ShardOperation.Write write) {
         if (write.sessionId == 0) {
             return CommandCodec.encode(Envelope.of(write.command));
         }
@@ -182,7 +182,7 @@ final class ClientSession {
         }
         admitting = true;
         try {
-            Operation.Write next;
+            ShardOperation.Write next;
             while (!client.isClosed() && (next = window.nextToEnter()) != null) {
                 client.attempt(next);
             }
@@ -202,7 +202,7 @@ final class ClientSession {
      * A command that has certainly not been applied gives its number back: however often it is refused, it holds up no
      * other. Every attempt with that number was answered, so that no copy is on its way that could still be applied.
      */
-    void giveBack(Operation.Write write) {
+    void giveBack(ShardOperation.Write write) {
         if (write.home == this) {
             window.leave(write);
             write.home = null;
@@ -212,7 +212,7 @@ final class ClientSession {
     }
 
     /** {@code write} goes on at another shard: with its number if it may have been applied, else without. */
-    void sendAway(Operation.Write write) {
+    void sendAway(ShardOperation.Write write) {
         if (!write.maybeApplied) {
             giveBack(write);
         } else if (write.home == this) {
@@ -221,7 +221,7 @@ final class ClientSession {
     }
 
     /** {@code write} has ended at this shard, in this session or in that of another one. */
-    void ended(Operation.Write write) {
+    void ended(ShardOperation.Write write) {
         ClientSession home = write.home;
         if (home == this) {
             window.ended(write);

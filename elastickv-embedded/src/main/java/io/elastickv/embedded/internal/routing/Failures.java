@@ -33,7 +33,7 @@ final class Failures {
     }
 
     /** Notes why an attempt failed, should it be the last. */
-    void note(Operation operation, Status status, String lastAsked) {
+    void note(ShardOperation operation, Status status, String lastAsked) {
         operation.overloaded = status == Status.OVERLOADED;
         switch (status) {
             case NOT_LEADER -> operation.lastProblem = "no leader is known; last asked: " + lastAsked;
@@ -51,9 +51,9 @@ final class Failures {
     }
 
     /** For an operation whose time is up. */
-    ElastickvException timedOut(Operation operation, boolean hasSession) {
+    ElastickvException timedOut(ShardOperation operation, boolean hasSession) {
         boolean maybeApplied =
-                operation instanceof Operation.Write write && (write.maybeApplied || write.attemptPending);
+                operation instanceof ShardOperation.Write write && (write.maybeApplied || write.attemptPending);
         if (operation.lastProblem.isEmpty()) {
             boolean busy = operation.attempts == 0 && hasSession;
             operation.overloaded = busy;

@@ -18,8 +18,8 @@ final class PendingOperations {
     private final EventLoop.Ticker ticker;
 
     // Linked through the operations themselves: a set would allocate, and compute an identity hash, for each.
-    private @Nullable Operation first;
-    private @Nullable Operation last;
+    private @Nullable ShardOperation first;
+    private @Nullable ShardOperation last;
 
     /** Only while there are operations: most shards have none at most times. */
     private boolean ticked;
@@ -32,7 +32,7 @@ final class PendingOperations {
         this.ticker = ticker;
     }
 
-    void add(Operation operation) {
+    void add(ShardOperation operation) {
         operation.list = this;
         operation.previous = last;
         if (last == null) {
@@ -47,12 +47,12 @@ final class PendingOperations {
         }
     }
 
-    void remove(Operation operation) {
+    void remove(ShardOperation operation) {
         if (operation.list != this) {
             return;
         }
-        Operation previous = operation.previous;
-        Operation next = operation.next;
+        ShardOperation previous = operation.previous;
+        ShardOperation next = operation.next;
         if (previous == null) {
             first = next;
         } else {
@@ -77,22 +77,22 @@ final class PendingOperations {
     }
 
     /** All that are there now; what is done with them may change that. */
-    List<Operation> all() {
-        List<Operation> all = new ArrayList<>();
-        for (Operation operation = first; operation != null; operation = operation.next) {
+    List<ShardOperation> all() {
+        List<ShardOperation> all = new ArrayList<>();
+        for (ShardOperation operation = first; operation != null; operation = operation.next) {
             all.add(operation);
         }
         return all;
     }
 
     /** Lets {@code operation} be due again in {@code nanos}. */
-    void retryIn(Operation operation, long nanos) {
+    void retryIn(ShardOperation operation, long nanos) {
         operation.retryAtNanos = loop.nowNanos() + nanos;
         alarm(operation.retryAtNanos);
     }
 
     /** Those whose time is up, whose attempt has taken too long, or whose next one is due. */
-    List<Operation> due(long nowNanos) {
+    List<ShardOperation> due(long nowNanos) {
         if (alarmNanos != Long.MAX_VALUE && nowNanos - alarmNanos >= 0) {
             alarmNanos = Long.MAX_VALUE;
         }
@@ -101,8 +101,8 @@ final class PendingOperations {
             loop.removeTicker(ticker);
             return List.of();
         }
-        List<Operation> due = null;
-        for (Operation operation = first; operation != null; operation = operation.next) {
+        List<ShardOperation> due = null;
+        for (ShardOperation operation = first; operation != null; operation = operation.next) {
             boolean retries = operation.retryAtNanos != Long.MIN_VALUE;
             if (nowNanos - operation.deadlineNanos >= 0
                     || (operation.attemptPending && nowNanos - operation.attemptDeadlineNanos >= 0)
@@ -121,7 +121,7 @@ final class PendingOperations {
     /** {@code leader} leads now: what waits for the answer of another one soon waits no more. */
     void leaderChanged(@Nullable String leader) {
         long until = loop.nowNanos() + DEPOSED_PATIENCE_NANOS;
-        for (Operation operation = first; operation != null; operation = operation.next) {
+        for (ShardOperation operation = first; operation != null; operation = operation.next) {
             String asked = operation.asked;
             if (operation.attemptPending
                     && asked != null

@@ -58,7 +58,7 @@ final class Requests {
     void write(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
         submit(
                 openTable().ofSlot(slot).client(),
-                new Operation.Write(slot, command, System.nanoTime(), deadlineNanos, completion),
+                new ShardOperation.Write(slot, command, System.nanoTime(), deadlineNanos, completion),
                 bytes);
     }
 
@@ -71,8 +71,8 @@ final class Requests {
             Completion<QueryResult> completion) {
         ShardClient client = openTable().ofSlot(slot).client();
         long maxStalenessNanos = stalenessNanos(consistency);
-        Operation.Read read =
-                new Operation.Read(slot, null, query, maxStalenessNanos, System.nanoTime(), deadlineNanos, completion);
+        ShardOperation.Read read = new ShardOperation.Read(
+                slot, null, query, maxStalenessNanos, System.nanoTime(), deadlineNanos, completion);
         ShardEndpoint local = client == null ? null : client.local();
         if (maxStalenessNanos != Long.MAX_VALUE || client == null || local == null || router.isShutDown()) {
             submit(client, read, 0);
@@ -110,12 +110,12 @@ final class Requests {
             Completion<QueryResult> completion) {
         submit(
                 owner.client(),
-                new Operation.Read(
-                        Operation.NO_SLOT, dividedBy, query, 0, System.nanoTime(), deadlineNanos, completion),
+                new ShardOperation.Read(
+                        ShardOperation.NO_SLOT, dividedBy, query, 0, System.nanoTime(), deadlineNanos, completion),
                 0);
     }
 
-    private void submit(@Nullable ShardClient client, Operation operation, int bytes) {
+    private void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {
         operation.patient = patient;
         router.submit(client, operation, bytes);
     }

@@ -447,7 +447,7 @@ public final class Router implements Routes {
     public void writeTo(int group, Command command, long deadlineNanos, Completion<CommandResult> completion) {
         submit(
                 client(group),
-                new Operation.Write(Operation.NO_SLOT, command, System.nanoTime(), deadlineNanos, completion),
+                new ShardOperation.Write(ShardOperation.NO_SLOT, command, System.nanoTime(), deadlineNanos, completion),
                 ALWAYS_ADMITTED);
     }
 
@@ -465,8 +465,8 @@ public final class Router implements Routes {
             Completion<QueryResult> completion) {
         submit(
                 client(group),
-                new Operation.Read(
-                        Operation.NO_SLOT,
+                new ShardOperation.Read(
+                        ShardOperation.NO_SLOT,
                         null,
                         query,
                         Requests.stalenessNanos(consistency),
@@ -490,7 +490,7 @@ public final class Router implements Routes {
      *
      * @param bytes what it holds of this node's admission, or {@link #ALWAYS_ADMITTED}
      */
-    void submit(@Nullable ShardClient client, Operation operation, int bytes) {
+    void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {
         if (bytes == ALWAYS_ADMITTED || admission.take(operation, bytes)) {
             start(client, operation);
         } else if (operation.patient) {
@@ -500,7 +500,7 @@ public final class Router implements Routes {
         }
     }
 
-    private void start(@Nullable ShardClient client, Operation operation) {
+    private void start(@Nullable ShardClient client, ShardOperation operation) {
         String refused = refusal;
         ElastickvException failure;
         if (refused != null) {

@@ -60,7 +60,7 @@ final class SessionWindow {
         }
     }
 
-    private final ArrayDeque<Operation.Write> waiting = new ArrayDeque<>();
+    private final ArrayDeque<ShardOperation.Write> waiting = new ArrayDeque<>();
     private final ArrayDeque<Session> ended = new ArrayDeque<>();
     private @Nullable Session present;
     private int former;
@@ -105,7 +105,7 @@ final class SessionWindow {
     }
 
     /** Gives {@code write} its place and number; if there is no room or no session, it waits. */
-    boolean enter(Operation.Write write) {
+    boolean enter(ShardOperation.Write write) {
         Session session = present;
         if (session == null || session.isFull()) {
             waiting.add(write);
@@ -122,11 +122,11 @@ final class SessionWindow {
     }
 
     /** A command that waits, for which there is room now; null if there is none. */
-    Operation.@Nullable Write nextToEnter() {
+    ShardOperation.@Nullable Write nextToEnter() {
         if (present == null || present.isFull()) {
             return null;
         }
-        Operation.Write next;
+        ShardOperation.Write next;
         while ((next = waiting.poll()) != null && next.done) {
             // Its time was up while it waited.
         }
@@ -145,12 +145,12 @@ final class SessionWindow {
     }
 
     /** {@code write}, which waits, goes elsewhere. */
-    void removeWaiting(Operation.Write write) {
+    void removeWaiting(ShardOperation.Write write) {
         waiting.remove(write);
     }
 
     /** Takes {@code write} out of the session: it has certainly not been applied with its number, and never will be. */
-    void leave(Operation.Write write) {
+    void leave(ShardOperation.Write write) {
         ended(write);
         write.place = null;
         write.sessionId = 0;
@@ -158,7 +158,7 @@ final class SessionWindow {
     }
 
     /** The command has ended, here or elsewhere; forgets the oldest ones, as far as they have. */
-    void ended(Operation.Write write) {
+    void ended(ShardOperation.Write write) {
         Place place = write.place;
         if (place != null && !place.ended) {
             place.ended = true;
@@ -189,7 +189,7 @@ final class SessionWindow {
      * The oldest command of the session whose result has not arrived: {@code write} itself, or one before it; 0, which
      * says nothing, for a command of a lost session.
      */
-    long ackedBelow(Operation.Write write) {
+    long ackedBelow(ShardOperation.Write write) {
         Place oldest = write.place == null ? null : write.place.session.places.peek();
         return oldest == null ? 0 : Math.min(oldest.sequence, write.sequence);
     }

@@ -94,11 +94,11 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     /** Starts an operation, or goes on with one that comes from another shard; on the loop. */
-    void take(Operation operation) {
+    void take(ShardOperation operation) {
         if (closed) {
             admission.release(operation);
             operation.done = true;
-            boolean maybeApplied = operation instanceof Operation.Write write && write.maybeApplied;
+            boolean maybeApplied = operation instanceof ShardOperation.Write write && write.maybeApplied;
             operation.fail(Failures.of(maybeApplied, "node " + self + " is closed"));
             return;
         }
@@ -107,8 +107,8 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         operation.misses = 0;
         underway.add(operation);
         if (retired && isDivided(operation)) {
-            divideAnew((Operation.Read) operation);
-        } else if (retired && operation.slot == Operation.NO_SLOT) {
+            divideAnew((ShardOperation.Read) operation);
+        } else if (retired && operation.slot == ShardOperation.NO_SLOT) {
             finish(operation);
             operation.fail(new UnavailableException(failures.where() + ": the shard is gone"));
         } else {
@@ -117,7 +117,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     /** Tries an operation that is here, once; on the loop. */
-    void attempt(Operation operation) {
+    void attempt(ShardOperation operation) {
         ShardClient owner = ownerOf(operation);
         if (owner != this) {
             move(operation, owner);
@@ -128,7 +128,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
             expire(operation); // nobody waits for it any more, and there is enough to do
             return;
         }
-        if (operation instanceof Operation.Write write) {
+        if (operation instanceof ShardOperation.Write write) {
             if (!admission.maySend(write)) {
                 write.overloaded = true;
                 write.lastProblem = "other large writes of this node are on their way";
@@ -140,7 +140,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
                 return;
             }
         }
-        byte[] envelope = operation instanceof Operation.Write write ? session.encode(write) : NO_ENVELOPE;
+        byte[] envelope = operation instanceof ShardOperation.Write write ? session.encode(write) : NO_ENVELOPE;
         if (envelope.length > CommandLimits.MAX_COMMAND_BYTES && operation.attempts == 0) {
             // In the log it could not be sent to the other replicas, for ever.
             finish(operation);
@@ -157,17 +157,17 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         operation.attemptPending = true;
         operation.attemptDeadlineNanos = now + ATTEMPT_TIMEOUT_NANOS;
         long timeoutNanos = Math.max(1, Math.min(ATTEMPT_TIMEOUT_NANOS, operation.deadlineNanos - now));
-        if (operation instanceof Operation.Write write) {
+        if (operation instanceof ShardOperation.Write write) {
             attempts.write(write, envelope, timeoutNanos);
         } else {
-            attempts.read((Operation.Read) operation, timeoutNanos);
+            attempts.read((ShardOperation.Read) operation, timeoutNanos);
         }
     }
 
     // ---- operations whose slot is another shard's
 
-    private ShardClient ownerOf(Operation operation) {
-        if (operation.slot == Operation.NO_SLOT) {
+    private ShardClient ownerOf(ShardOperation operation) {
+        if (operation.slot == ShardOperation.NO_SLOT) {
             return this;
         }
         RouteTable table = routes.table();
@@ -175,13 +175,13 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         return owner == null ? this : owner;
     }
 
-    private static boolean isDivided(Operation operation) {
-        return operation instanceof Operation.Read read && read.dividedBy != null;
+    private static boolean isDivided(ShardOperation operation) {
+        return operation instanceof ShardOperation.Read read && read.dividedBy != null;
     }
 
-    private void move(Operation operation, ShardClient owner) {
+    private void move(ShardOperation operation, ShardClient owner) {
         underway.remove(operation);
-        if (operation instanceof Operation.Write write) {
+        if (operation instanceof ShardOperation.Write write) {
             admission.sent(write);
             write.maybeApplied |= write.attemptPending;
             session.sendAway(write);
@@ -194,7 +194,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
             owner.loop.execute(() -> owner.take(operation));
         } catch (RejectedExecutionException e) {
             // The node is being closed, and with it every client.
-            boolean maybeApplied = operation instanceof Operation.Write write && write.maybeApplied;
+            boolean maybeApplied = operation instanceof ShardOperation.Write write && write.maybeApplied;
             operation.done = true;
             admission.release(operation);
             operation.fail(Failures.of(maybeApplied, "node " + self + " is closed"));
@@ -203,10 +203,10 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         leaveIfDone();
     }
 
-    private void onWrongShard(Operation operation) {
+    private void onWrongShard(ShardOperation operation) {
         if (isDivided(operation)) {
-            if (routes.table() != ((Operation.Read) operation).dividedBy) {
-                divideAnew((Operation.Read) operation);
+            if (routes.table() != ((ShardOperation.Read) operation).dividedBy) {
+                divideAnew((ShardOperation.Read) operation);
                 return;
             }
         } else {
@@ -222,7 +222,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         retryIn(operation, backoff.afterMiss(operation.misses));
     }
 
-    private void divideAnew(Operation.Read read) {
+    private void divideAnew(ShardOperation.Read read) {
         finish(read);
         read.completion.success(new QueryResult.WrongShard(route.ownershipEpoch()));
     }
@@ -232,13 +232,13 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
      * often it comes, and then it is known whether it had an effect.
      */
     void routesChanged() {
-        for (Operation operation : underway.all()) {
+        for (ShardOperation operation : underway.all()) {
             if (operation.done || operation.holder != this || operation.attemptPending) {
                 continue;
             }
             if (isDivided(operation)) {
                 if (retired || operation.misses > 0) {
-                    divideAnew((Operation.Read) operation);
+                    divideAnew((ShardOperation.Read) operation);
                 }
             } else {
                 ShardClient owner = ownerOf(operation);
@@ -271,14 +271,18 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
 
     @Override
     public void onWriteAnswer(
-            Operation.Write write, int attempt, Status status, @Nullable String hint, @Nullable CommandResult result) {
+            ShardOperation.Write write,
+            int attempt,
+            Status status,
+            @Nullable String hint,
+            @Nullable CommandResult result) {
         if (write.holder != this) {
             return; // it has gone on, and takes what happened here into account
         }
         if (status == Status.UNKNOWN) {
             write.maybeApplied = true;
         }
-        boolean misses = result instanceof CommandResult.WrongShard && write.slot != Operation.NO_SLOT;
+        boolean misses = result instanceof CommandResult.WrongShard && write.slot != ShardOperation.NO_SLOT;
         if (write.done || (attempt != write.currentAttempt && (result == null || misses))) {
             return;
         }
@@ -300,7 +304,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     /** The shard has forgotten our session, or never knew it. */
-    private void onSessionUnknown(Operation.Write write) {
+    private void onSessionUnknown(ShardOperation.Write write) {
         session.unknown(write.sessionId);
         if (write.maybeApplied) {
             // An earlier attempt may have taken effect before the session was forgotten.
@@ -315,12 +319,13 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
 
     @Override
     public void onReadAnswer(
-            Operation.Read read, int attempt, Status status, @Nullable String hint, @Nullable QueryResult result) {
+            ShardOperation.Read read, int attempt, Status status, @Nullable String hint, @Nullable QueryResult result) {
         if (read.holder != this || read.done || (attempt != read.currentAttempt && result == null)) {
             return;
         }
         boolean misses = status == Status.WRONG_SHARD
-                || (result instanceof QueryResult.WrongShard && (read.slot != Operation.NO_SLOT || isDivided(read)));
+                || (result instanceof QueryResult.WrongShard
+                        && (read.slot != ShardOperation.NO_SLOT || isDivided(read)));
         if (misses && attempt != read.currentAttempt) {
             return;
         }
@@ -338,13 +343,13 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     /** Hands the result over; if there is no memory for what is made of it, says so, or the caller would wait for ever. */
-    private <T> void succeed(Operation operation, Completion<T> completion, T result) {
+    private <T> void succeed(ShardOperation operation, Completion<T> completion, T result) {
         try {
             completion.success(result);
         } catch (RuntimeException | Error e) {
             LOG.error("{}: a result could not be handed over", failures.where(), e);
             operation.fail(Failures.of(
-                    operation instanceof Operation.Write,
+                    operation instanceof ShardOperation.Write,
                     failures.where() + ": the result could not be handed over: " + e));
         }
     }
@@ -353,10 +358,10 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
      * The query met a key that has expired by the leader's clock but not yet by the log's. Its death is made an event of
      * the log before anybody is told of it, so that no replica with a slower clock can show it alive afterwards.
      */
-    private void advanceTime(Operation.Read read, long millis) {
+    private void advanceTime(ShardOperation.Read read, long millis) {
         int asked = read.currentAttempt;
-        take(new Operation.Write(
-                Operation.NO_SLOT,
+        take(new ShardOperation.Write(
+                ShardOperation.NO_SLOT,
                 new Command.AdvanceTime(millis),
                 loop.nowNanos(),
                 read.deadlineNanos,
@@ -379,11 +384,11 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
                 }));
     }
 
-    private boolean isStillAt(Operation.Read read, int attempt) {
+    private boolean isStillAt(ShardOperation.Read read, int attempt) {
         return read.holder == this && !read.done && read.currentAttempt == attempt;
     }
 
-    private void retry(Operation operation, Status status, @Nullable String hint) {
+    private void retry(ShardOperation operation, Status status, @Nullable String hint) {
         failures.note(operation, status, attempts.lastAsked());
         String leader = route.leader();
         // Straight on only to whom another node has named: an overloaded leader names itself.
@@ -398,8 +403,8 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         }
     }
 
-    private void retryIn(Operation operation, long nanos) {
-        if (operation instanceof Operation.Write write) {
+    private void retryIn(ShardOperation operation, long nanos) {
+        if (operation instanceof ShardOperation.Write write) {
             admission.sent(write);
             if (write.home == session && !write.maybeApplied) {
                 session.giveBack(write);
@@ -409,11 +414,11 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         underway.retryIn(operation, nanos);
     }
 
-    private void finish(Operation operation) {
+    private void finish(ShardOperation operation) {
         operation.done = true;
         admission.release(operation);
         underway.remove(operation);
-        if (operation instanceof Operation.Write write) {
+        if (operation instanceof ShardOperation.Write write) {
             session.ended(write);
         }
         session.admitWaiting();
@@ -422,18 +427,18 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
 
     @Override
     public void tick(long nowNanos) {
-        List<Operation> due = underway.due(nowNanos);
+        List<ShardOperation> due = underway.due(nowNanos);
         if (due.isEmpty()) {
             return;
         }
-        for (Operation operation : due) {
+        for (ShardOperation operation : due) {
             if (operation.holder != this || operation.done) {
                 continue;
             }
             if (nowNanos - operation.deadlineNanos >= 0) {
                 expire(operation);
             } else {
-                if (operation.attemptPending && operation instanceof Operation.Write write) {
+                if (operation.attemptPending && operation instanceof ShardOperation.Write write) {
                     write.maybeApplied = true;
                 }
                 attempt(operation);
@@ -442,7 +447,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         session.forgetEnded();
     }
 
-    private void expire(Operation operation) {
+    private void expire(ShardOperation operation) {
         ElastickvException failure = failures.timedOut(operation, session.isOpen());
         finish(operation);
         operation.fail(failure);
@@ -470,11 +475,11 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     /** Fails all that is under way; on the loop. */
     void close(String reason) {
         closed = true;
-        for (Operation operation : underway.all()) {
+        for (ShardOperation operation : underway.all()) {
             if (operation.done) {
                 continue;
             }
-            boolean maybeApplied = operation instanceof Operation.Write write
+            boolean maybeApplied = operation instanceof ShardOperation.Write write
                     && (write.maybeApplied || (write.attemptPending && write.attempts > 0));
             operation.done = true;
             admission.release(operation);

@@ -131,7 +131,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     /** The entry at {@code index} holds no command: only {@link #appliedIndex} moves. For the thread that applies. */
     @Override
-    public void passOver(long index) {
+    public void skip(long index) {
         appliedIndex.setRelease(index);
     }
 

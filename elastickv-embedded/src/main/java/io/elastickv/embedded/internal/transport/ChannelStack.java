@@ -56,7 +56,7 @@ final class ChannelStack {
             List<PhysicalAddress> seeds,
             Predicate<PhysicalAddress> refuses,
             BooleanSupplier viewIsComplete,
-            NodeThreads threads)
+            TransportThreads threads)
             throws Exception {
         ChannelConfig.Timeouts timeouts = config.timeouts();
         // TCPPING warns of port 0, which would matter only if it took other members' ports from this one: it is set

@@ -29,7 +29,7 @@ public final class ClusterChannel implements AutoCloseable {
     private final byte[] nameBytes;
     private final int headerBytes;
     private final long origin = System.nanoTime() - 1_000_000_000L;
-    private final NodeThreads threads;
+    private final TransportThreads threads;
     private final TransportStats stats = new TransportStats();
     private final NodeTcp tcp;
     private final Context context = new Context();
@@ -42,7 +42,7 @@ public final class ClusterChannel implements AutoCloseable {
     private final ViewTracker views;
     private final SeedLinks seedLinks;
     private final Object lifecycle = new Object();
-    private final RateLimit callbackWarnings = new RateLimit();
+    private final WarningThrottle callbackWarnings = new WarningThrottle();
 
     private volatile byte[] header;
     private volatile boolean started;
@@ -50,19 +50,19 @@ public final class ClusterChannel implements AutoCloseable {
     private @Nullable JChannel channel;
 
     /** Does not open anything yet: see {@link #start}. */
-    public ClusterChannel(ChannelConfig config, ClusterListener listener) {
+    public ClusterChannel(ChannelConfig config, ChannelListener listener) {
         this(config, listener, InetAddress::getByName, SeedLinks.RESOLVE_INTERVAL_NANOS);
     }
 
     ClusterChannel(
-            ChannelConfig config, ClusterListener listener, SeedLinks.Resolver resolver, long resolveIntervalNanos) {
+            ChannelConfig config, ChannelListener listener, SeedLinks.Resolver resolver, long resolveIntervalNanos) {
         this.seedLinks = new SeedLinks(context, links, resolver, resolveIntervalNanos);
         this.config = config;
         this.nameBytes = Frames.nameBytes(config.nodeName());
         this.headerBytes = Frames.headerBytes(nameBytes.length);
         this.header = Frames.encodeHeader(
                 new byte[Frames.CLUSTER_ID_BYTES], nameBytes, config.incarnation(), config.storageless());
-        this.threads = new NodeThreads(config.nodeName());
+        this.threads = new TransportThreads(config.nodeName());
         ChannelConfig.Timeouts timeouts = config.timeouts();
         this.wires = new Wires(context, links, timeouts.connectTimeoutMillis());
         this.monitor = new LinkMonitor(

@@ -34,7 +34,7 @@ final class Doorkeeper extends ServerSocket {
     private static final long ERROR_PAUSE_NANOS = 100_000_000L;
 
     private final Consumer<Socket> introduction;
-    private final NodeThreads threads;
+    private final TransportThreads threads;
     private final int maxSilent;
     private final Deque<Socket> silent = new ArrayDeque<>();
 
@@ -47,7 +47,7 @@ final class Doorkeeper extends ServerSocket {
      * @param introduction finds out who is there and takes the connection, or closes it; may block until the socket is closed
      * @param maxSilent how many may be finding that out at the same time
      */
-    Doorkeeper(Consumer<Socket> introduction, NodeThreads threads, int maxSilent) throws IOException {
+    Doorkeeper(Consumer<Socket> introduction, TransportThreads threads, int maxSilent) throws IOException {
         this.introduction = introduction;
         this.threads = threads;
         this.maxSilent = maxSilent;
@@ -55,7 +55,7 @@ final class Doorkeeper extends ServerSocket {
     }
 
     /** Makes a transport listen on one. */
-    static SocketFactory factory(Consumer<Socket> introduction, NodeThreads threads) {
+    static SocketFactory factory(Consumer<Socket> introduction, TransportThreads threads) {
         return new DefaultSocketFactory() {
             @Override
             public ServerSocket createServerSocket(String serviceName) throws IOException {

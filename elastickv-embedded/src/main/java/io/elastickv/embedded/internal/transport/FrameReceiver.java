@@ -22,13 +22,13 @@ final class FrameReceiver implements NodeTcp.Listener {
     private final LinkMonitor monitor;
     private final NodeRpc rpc;
     private final SendScopes sends;
-    private final ClusterListener listener;
+    private final ChannelListener listener;
     private final LinkFilter filter;
     private final long ownIncarnation;
     private final long ownToken;
-    private final RateLimit strangerWarnings = new RateLimit();
-    private final RateLimit namesakeWarnings = new RateLimit();
-    private final RateLimit malformedWarnings = new RateLimit();
+    private final WarningThrottle strangerWarnings = new WarningThrottle();
+    private final WarningThrottle namesakeWarnings = new WarningThrottle();
+    private final WarningThrottle malformedWarnings = new WarningThrottle();
 
     private volatile ClusterId clusterId = ClusterId.NONE;
 
@@ -45,7 +45,7 @@ final class FrameReceiver implements NodeTcp.Listener {
 
     FrameReceiver(
             ChannelConfig config,
-            ClusterListener listener,
+            ChannelListener listener,
             LinkContext context,
             LinkTable links,
             Wires wires,

@@ -32,7 +32,7 @@ final class LinkMonitor {
 
     private final LinkContext context;
     private final LinkTable links;
-    private final ClusterListener listener;
+    private final ChannelListener listener;
     private final Wires wires;
     private final long pingNanos;
     private final long unreachableNanos;
@@ -61,7 +61,7 @@ final class LinkMonitor {
     LinkMonitor(
             LinkContext context,
             LinkTable links,
-            ClusterListener listener,
+            ChannelListener listener,
             Wires wires,
             long pingNanos,
             long unreachableNanos) {

@@ -76,7 +76,7 @@ final class NodeTcp extends TCP {
     }
 
     /** Lets each connection say who it is on a thread of its own. To be called before the start. */
-    void acceptWith(NodeThreads threads) {
+    void acceptWith(TransportThreads threads) {
         setSocketFactory(Doorkeeper.factory(this::introduce, threads));
     }
 

@@ -92,7 +92,7 @@ public final class RaftDiagnostics implements AutoCloseable {
     public synchronized void answerProbe(int port) {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         DiagnosticsHandler handler = new DiagnosticsHandler(
-                LogFactory.getLog(DiagnosticsHandler.class), new DefaultSocketFactory(), new NodeThreads(node));
+                LogFactory.getLog(DiagnosticsHandler.class), new DefaultSocketFactory(), new TransportThreads(node));
         handler.enableUdp(false)
                 .enableTcp(true)
                 .setBindAddress(loopback)

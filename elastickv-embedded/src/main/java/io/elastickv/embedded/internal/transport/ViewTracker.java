@@ -21,11 +21,11 @@ final class ViewTracker implements Receiver {
 
     private final LinkContext context;
     private final LinkTable links;
-    private final ClusterListener listener;
+    private final ChannelListener listener;
     private volatile Set<String> view = Set.of();
     private @Nullable View lastView;
 
-    ViewTracker(LinkContext context, LinkTable links, ClusterListener listener) {
+    ViewTracker(LinkContext context, LinkTable links, ChannelListener listener) {
         this.context = context;
         this.links = links;
         this.listener = listener;

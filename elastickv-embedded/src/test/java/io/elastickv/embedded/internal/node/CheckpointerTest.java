@@ -25,7 +25,7 @@ class CheckpointerTest {
     private final BlockingQueue<Runnable> writes = new LinkedBlockingQueue<>();
     private long now;
     private long slept;
-    private final WorkPace pace = new WorkPace(() -> now, nanos -> slept += nanos);
+    private final DutyCycle pace = new DutyCycle(() -> now, nanos -> slept += nanos);
     private List<ReplicaGroup> groups = List.of();
     private Checkpointer checkpointer;
 

@@ -28,8 +28,8 @@ import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
+import io.elastickv.embedded.internal.transport.ChannelListener;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
-import io.elastickv.embedded.internal.transport.ClusterListener;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -426,7 +426,7 @@ final class LocalReplicasTest {
     }
 
     /** Hears nothing and says nothing. */
-    static final class Deaf implements ClusterListener, GroupListener {
+    static final class Deaf implements ChannelListener, GroupListener {
 
         @Override
         public void groupMessage(String from, int groupId, ByteBuffer payload) {}

@@ -65,7 +65,7 @@ public final class NodeInspection {
     public static List<String> problems(EmbeddedNode node, CatalogState catalog, Path directory) {
         List<String> problems = new ArrayList<>();
         catalog.running().values().forEach(operation -> problems.add("running: " + operation));
-        catalog.graves().values().forEach(grave -> problems.add("left over: " + grave));
+        catalog.tombstones().values().forEach(tombstone -> problems.add("left over: " + tombstone));
         catalog.nodes().values().stream()
                 .filter(other -> other.lifecycle() != NodeState.Lifecycle.ACTIVE)
                 .forEach(other -> problems.add(other.name() + " is " + other.lifecycle()));

@@ -15,9 +15,9 @@ import io.elastickv.embedded.internal.placement.CatalogState;
 import io.elastickv.embedded.internal.placement.CatalogStore;
 import io.elastickv.embedded.internal.placement.ClusterLayout;
 import io.elastickv.embedded.internal.placement.Member;
-import io.elastickv.embedded.internal.placement.Members;
-import io.elastickv.embedded.internal.placement.NodeSight;
-import io.elastickv.embedded.internal.placement.Sight;
+import io.elastickv.embedded.internal.placement.Observations;
+import io.elastickv.embedded.internal.placement.ObservedNode;
+import io.elastickv.embedded.internal.placement.ReplicaSet;
 import io.elastickv.embedded.internal.placement.plan.Loads;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
 import io.elastickv.embedded.internal.raft.MemberId;
@@ -533,15 +533,15 @@ public final class NodeStack {
     }
 
     /** What a driver here sees. */
-    public Sight sight() {
+    public Observations sight() {
         return new Seen();
     }
 
-    private final class Seen implements Sight {
+    private final class Seen implements Observations {
 
         @Override
-        public Map<Integer, Members> members() {
-            Map<Integer, Members> groups = new HashMap<>();
+        public Map<Integer, ReplicaSet> members() {
+            Map<Integer, ReplicaSet> groups = new HashMap<>();
             members.all().forEach((group, configuration) -> {
                 Leader leader = leaders.get(group);
                 Map<String, ReplicaState> byNode = new TreeMap<>();
@@ -552,7 +552,7 @@ public final class NodeStack {
                 }
                 groups.put(
                         group,
-                        new Members(
+                        new ReplicaSet(
                                 List.copyOf(byNode.values()),
                                 leader == null ? null : leader.node,
                                 configuration.version(),
@@ -582,12 +582,12 @@ public final class NodeStack {
         }
 
         @Override
-        public Map<String, NodeSight> nodes() {
-            Map<String, NodeSight> nodes = new TreeMap<>();
+        public Map<String, ObservedNode> nodes() {
+            Map<String, ObservedNode> nodes = new TreeMap<>();
             ClusterLayout known = identities.layout();
             for (Member member : (known == null ? layout : known).members()) {
                 String name = member.name();
-                nodes.put(name, new NodeSight(peers.isUp(name), peers.sinceMillis(name), "", Long.MAX_VALUE, null));
+                nodes.put(name, new ObservedNode(peers.isUp(name), peers.sinceMillis(name), "", Long.MAX_VALUE, null));
             }
             return nodes;
         }

@@ -64,7 +64,7 @@ final class TransferFixture implements AutoCloseable {
 
         final String name;
         final FaultyFiles files = new FaultyFiles();
-        final CheckpointFigures figures = new CheckpointFigures();
+        final CheckpointMetrics figures = new CheckpointMetrics();
         final List<Integer> wanted = new ArrayList<>();
         final Map<Integer, RpcHandler> handlers = new HashMap<>();
         final ShardStateMachine machine =
@@ -80,7 +80,7 @@ final class TransferFixture implements AutoCloseable {
             SnapshotFetcher fetcher =
                     new SnapshotFetcher(TransferFixture.this::call, TransferFixture.this::after, () -> nanos);
             checkpoints = new ShardCheckpoints(
-                    GROUP, machine, directory, fetcher, queue::add, 2, WorkPace.steady(), figures, () -> nanos);
+                    GROUP, machine, directory, fetcher, queue::add, 2, DutyCycle.steady(), figures, () -> nanos);
             server = new SnapshotServer(
                     group -> group == GROUP ? checkpoints : null,
                     wanted::add,

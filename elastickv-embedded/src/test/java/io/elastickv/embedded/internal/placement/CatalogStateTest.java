@@ -75,7 +75,7 @@ class CatalogStateTest {
                 edit.end(running.ended(List.of(PastOperation.Outcome.values()).get((int) (id % 3)), "why", 20 + id));
             }
         }
-        edit.put(new Grave(1, List.of("n1", "n3")));
+        edit.put(new Tombstone(1, List.of("n1", "n3")));
         edit.put(new CatalogSettings(5, Automation.REPAIRS, 1));
         return state.apply(edit.toDelta(30));
     }

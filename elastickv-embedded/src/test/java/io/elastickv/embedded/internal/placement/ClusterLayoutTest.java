@@ -214,7 +214,7 @@ class ClusterLayoutTest {
         assertThat(other.merged(one).merged(other).toText())
                 .isEqualTo(one.merged(other).toText());
         assertThat(one.merged(golden())).isSameAs(one);
-        assertThat(golden().merged(List.of(new Succession("stranger", 1, "x"))).successions())
+        assertThat(golden().merged(List.of(new Succession("orphan", 1, "x"))).successions())
                 .isEmpty();
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> one.merged(new ClusterLayout(members(2), 8, 3)))

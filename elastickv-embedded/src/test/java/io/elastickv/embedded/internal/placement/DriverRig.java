@@ -175,7 +175,7 @@ final class DriverRig {
         String log = lastOf(world.log);
         assertThat(world.violations).as(log).isEmpty();
         assertThat(state().running()).as(log).isEmpty();
-        assertThat(state().graves()).as(log).isEmpty();
+        assertThat(state().tombstones()).as(log).isEmpty();
         Set<Integer> groups = new TreeSet<>(state().shards().keySet());
         groups.add(Catalog.GROUP);
         assertThat(world.groups.keySet()).as(log).isEqualTo(groups);

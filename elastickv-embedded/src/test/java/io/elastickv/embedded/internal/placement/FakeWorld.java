@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * Groups with replicas, leaders and slots, in virtual time: what is to be done to them may be done, be lost, be done without
  * an answer, or be done later without one. What must never be asked for is a {@link #violations violation}.
  */
-final class FakeWorld implements Actions, Sight {
+final class FakeWorld implements Actions, Observations {
 
     /** What becomes of something that is asked for. */
     enum Fate {
@@ -85,7 +85,7 @@ final class FakeWorld implements Actions, Sight {
     private final Map<String, Long> since = new HashMap<>();
     private final List<Late> late = new ArrayList<>();
     private final SplittableRandom random;
-    private Map<Integer, Members> seen = Map.of();
+    private Map<Integer, ReplicaSet> seen = Map.of();
     /** Groups of which what is seen stays as it is. */
     final Set<Integer> outOfSight = new HashSet<>();
 
@@ -145,12 +145,12 @@ final class FakeWorld implements Actions, Sight {
     }
 
     private void look() {
-        Map<Integer, Members> members = new TreeMap<>();
+        Map<Integer, ReplicaSet> members = new TreeMap<>();
         groups.forEach((id, group) -> {
             List<ReplicaState> replicas = new ArrayList<>();
             group.replicas.forEach((node, replica) ->
                     replicas.add(new ReplicaState(node, replica.voter, replica.voter || replica.progress > 1)));
-            Members now = new Members(replicas, group.leader, group.version, group.term);
+            ReplicaSet now = new ReplicaSet(replicas, group.leader, group.version, group.term);
             members.put(id, outOfSight.contains(id) ? seen.getOrDefault(id, now) : now);
         });
         seen = members;
@@ -454,7 +454,7 @@ final class FakeWorld implements Actions, Sight {
     // What is seen
 
     @Override
-    public Map<Integer, Members> members() {
+    public Map<Integer, ReplicaSet> members() {
         return seen;
     }
 
@@ -471,10 +471,10 @@ final class FakeWorld implements Actions, Sight {
     }
 
     @Override
-    public Map<String, NodeSight> nodes() {
-        Map<String, NodeSight> nodes = new TreeMap<>();
+    public Map<String, ObservedNode> nodes() {
+        Map<String, ObservedNode> nodes = new TreeMap<>();
         up.forEach((name, isUp) ->
-                nodes.put(name, new NodeSight(isUp, since.get(name) + clockErrorMillis, "", Long.MAX_VALUE, null)));
+                nodes.put(name, new ObservedNode(isUp, since.get(name) + clockErrorMillis, "", Long.MAX_VALUE, null)));
         return nodes;
     }
 

@@ -26,7 +26,7 @@ final class LoadInfosTest {
             members.add(new Member("n" + i, "127.0.0.1", 7000 + i, "%032x".formatted(i), 0));
         }
         CatalogState catalog = CatalogState.initial(new ClusterLayout(members, 2, 3));
-        LoadBook book = new LoadBook();
+        LoadTable book = new LoadTable();
         book.heard(report("n1", 1, leader(0, slot(5, 300, 100, key(5, "hot", 0.9)))), 0);
         book.heard(report("n2", 1, follower(0, slot(5, 100, 100))), 0);
 

@@ -214,12 +214,13 @@ class PlacementDriverTest {
         rig.settle(400, 2);
 
         assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
-        assertThat(rig.state().graves())
-                .containsEntry(2, new Grave(2, rig.state().graves().get(2).nodes()));
+        assertThat(rig.state().tombstones())
+                .containsEntry(
+                        2, new Tombstone(2, rig.state().tombstones().get(2).nodes()));
         assertThat(rig.world.groups.get(2).replicas.keySet()).containsExactly("n4");
         rig.world.revive("n4");
         rig.rounds(60);
-        assertThat(rig.state().graves()).isEmpty();
+        assertThat(rig.state().tombstones()).isEmpty();
         rig.settleAndCheck();
     }
 

@@ -13,17 +13,17 @@ import org.junit.jupiter.api.Test;
 
 class AdmissionTest {
 
-    private static Operation.Write operation() {
-        return new Operation.Write(Operation.NO_SLOT, new Command.Clear(), 0, 0, new Told<>());
+    private static ShardOperation.Write operation() {
+        return new ShardOperation.Write(ShardOperation.NO_SLOT, new Command.Clear(), 0, 0, new Told<>());
     }
 
     @Test
     void noMoreOperationsAreAdmittedThanAllowed() {
         Admission admission = new Admission(2, 1000);
-        Operation first = operation();
+        ShardOperation first = operation();
         assertThat(admission.take(first, 1)).isTrue();
         assertThat(admission.take(operation(), 1)).isTrue();
-        Operation third = operation();
+        ShardOperation third = operation();
         assertThat(admission.take(third, 1)).isFalse();
         OverloadedException refusal = admission.refusal();
         assertThat(refusal).hasMessage("this node has 2 operations of 2 bytes under way; admitted are 2 of 1000 bytes");
@@ -46,7 +46,7 @@ class AdmissionTest {
     @Test
     void oneOperationAloneIsAdmittedHoweverLarge() {
         Admission admission = new Admission(1, 10);
-        Operation large = operation();
+        ShardOperation large = operation();
         assertThat(admission.take(large, 1_000_000)).isTrue();
         assertThat(admission.take(operation(), 0)).isFalse();
         admission.release(large);
@@ -57,7 +57,7 @@ class AdmissionTest {
     @Test
     void whatIsHeldIsGivenBackOnce() {
         Admission admission = new Admission(10, 1000);
-        Operation operation = operation();
+        ShardOperation operation = operation();
         admission.take(operation, 7);
         admission.release(operation);
         admission.release(operation);
@@ -68,9 +68,9 @@ class AdmissionTest {
     @Test
     void largeWritesLeaveOneAfterTheOtherWhenTheyDoNotFitTogether() {
         Admission admission = new Admission(10, Long.MAX_VALUE);
-        Operation.Write first = operation();
-        Operation.Write second = operation();
-        Operation.Write small = operation();
+        ShardOperation.Write first = operation();
+        ShardOperation.Write second = operation();
+        ShardOperation.Write small = operation();
         admission.take(first, Integer.MAX_VALUE);
         admission.take(second, Integer.MAX_VALUE);
         admission.take(small, 1000);
@@ -88,14 +88,14 @@ class AdmissionTest {
     @Test
     void whoWaitsForRoomGetsItInTurn() {
         Admission admission = new Admission(2, 1000);
-        Operation first = operation();
-        Operation second = operation();
+        ShardOperation first = operation();
+        ShardOperation second = operation();
         admission.take(first, 500);
         admission.take(second, 501);
         List<Integer> started = new ArrayList<>();
         for (int i = 0; i < 10_000; i++) {
             int number = i;
-            Operation next = operation();
+            ShardOperation next = operation();
             admission.await(next, 1000, () -> {
                 started.add(number);
                 admission.release(next); // ends at once, which must not nest
@@ -112,9 +112,9 @@ class AdmissionTest {
     @Test
     void patientOperationsLeaveRoomForOthersAndDoNotPassEachOther() {
         Admission admission = new Admission(100_000, Long.MAX_VALUE);
-        List<Operation> patient = new ArrayList<>();
+        List<ShardOperation> patient = new ArrayList<>();
         for (int i = 0; i < 5000; i++) {
-            Operation next = operation();
+            ShardOperation next = operation();
             next.patient = true;
             if (admission.take(next, 1)) {
                 patient.add(next);
@@ -122,17 +122,17 @@ class AdmissionTest {
         }
         assertThat(patient).hasSize(4096);
         assertThat(admission.take(operation(), 1)).isTrue();
-        Operation waiting = operation();
+        ShardOperation waiting = operation();
         waiting.patient = true;
-        List<Operation> started = new ArrayList<>();
+        List<ShardOperation> started = new ArrayList<>();
         admission.await(waiting, 1, () -> started.add(waiting));
         assertThat(started).isEmpty();
         admission.release(patient.get(0));
         assertThat(started).containsExactly(waiting);
     }
 
-    private static Operation patient() {
-        Operation operation = operation();
+    private static ShardOperation patient() {
+        ShardOperation operation = operation();
         operation.patient = true;
         return operation;
     }
@@ -142,7 +142,7 @@ class AdmissionTest {
     void smallOnesDoNotWaitBehindLargeOnes() {
         Admission admission = new Admission(100, 1 << 20);
         admission.take(operation(), 1 << 20);
-        Operation large = patient();
+        ShardOperation large = patient();
         assertThat(admission.take(large, 100_000)).isFalse();
         admission.await(large, 100_000, () -> {
             throw new AssertionError("started");
@@ -153,13 +153,13 @@ class AdmissionTest {
     @Test
     void futuresDoNotTakeTheRoomThatALargeOneWaitsFor() {
         Admission admission = new Admission(100, 1 << 20);
-        Deque<Operation> futures = new ArrayDeque<>();
+        Deque<ShardOperation> futures = new ArrayDeque<>();
         for (int i = 0; i < 10; i++) {
             futures.add(operation());
             admission.take(futures.getLast(), 100_000);
         }
-        List<Operation> started = new ArrayList<>();
-        Operation large = patient();
+        List<ShardOperation> started = new ArrayList<>();
+        ShardOperation large = patient();
         admission.await(large, 200_000, () -> started.add(large));
         for (int i = 0; i < 2; i++) {
             assertThat(started).isEmpty();
@@ -173,7 +173,7 @@ class AdmissionTest {
     @Test
     void oneThatIsLargerThanAllRoomNeedsOnlyHalfOfIt() {
         Admission admission = new Admission(100, 1000);
-        Operation other = operation();
+        ShardOperation other = operation();
         admission.take(other, 501);
         assertThat(admission.take(operation(), 2000)).isFalse();
         admission.release(other);
@@ -185,10 +185,10 @@ class AdmissionTest {
     @Test
     void whoWaitsInVainIsRefusedAtItsDeadline() {
         Admission admission = new Admission(1, 1000);
-        Operation first = operation();
+        ShardOperation first = operation();
         admission.take(first, 1);
         Told<CommandResult> told = new Told<>();
-        Operation late = new Operation.Write(Operation.NO_SLOT, new Command.Clear(), 0, 100, told);
+        ShardOperation late = new ShardOperation.Write(ShardOperation.NO_SLOT, new Command.Clear(), 0, 100, told);
         admission.await(late, 1, () -> {
             throw new AssertionError("started");
         });
@@ -206,9 +206,11 @@ class AdmissionTest {
     void whoWaitedBehindOneThatIsRefusedStartsIfThereIsRoom() {
         Admission admission = new Admission(10, 1000);
         admission.take(operation(), 501);
-        Operation large = new Operation.Write(Operation.NO_SLOT, new Command.Clear(), 0, 100, new Told<>());
-        Operation small = new Operation.Write(Operation.NO_SLOT, new Command.Clear(), 0, 200, new Told<>());
-        List<Operation> started = new ArrayList<>();
+        ShardOperation large =
+                new ShardOperation.Write(ShardOperation.NO_SLOT, new Command.Clear(), 0, 100, new Told<>());
+        ShardOperation small =
+                new ShardOperation.Write(ShardOperation.NO_SLOT, new Command.Clear(), 0, 200, new Told<>());
+        List<ShardOperation> started = new ArrayList<>();
         admission.await(large, 1000, () -> started.add(large));
         admission.await(small, 100, () -> started.add(small));
         assertThat(started).isEmpty();

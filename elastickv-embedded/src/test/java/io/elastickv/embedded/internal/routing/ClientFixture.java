@@ -148,7 +148,7 @@ final class ClientFixture implements AutoCloseable {
 
     Told<CommandResult> write(Command command, Duration timeout) {
         Told<CommandResult> told = new Told<>();
-        Operation.Write write = new Operation.Write(
+        ShardOperation.Write write = new ShardOperation.Write(
                 KeySlot.of(Bytes.utf8("any")), command, manual.nanos(), manual.nanos() + timeout.toNanos(), told);
         assertThat(admission.take(write, 10)).isTrue();
         manual.run(() -> client.take(write));
@@ -160,7 +160,7 @@ final class ClientFixture implements AutoCloseable {
     }
 
     Told<QueryResult> read(String key, long maxStalenessNanos, Told<QueryResult> told) {
-        Operation.Read read = new Operation.Read(
+        ShardOperation.Read read = new ShardOperation.Read(
                 KeySlot.of(Bytes.utf8(key)),
                 null,
                 new Query.Get(key.getBytes(UTF_8)),

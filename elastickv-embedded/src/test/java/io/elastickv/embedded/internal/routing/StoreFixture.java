@@ -106,8 +106,8 @@ final class StoreFixture implements AutoCloseable {
                         }
 
                         @Override
-                        public void passOver(long index) {
-                            machine.passOver(index);
+                        public void skip(long index) {
+                            machine.skip(index);
                         }
 
                         @Override

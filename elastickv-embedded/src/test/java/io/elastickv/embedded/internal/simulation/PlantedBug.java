@@ -240,7 +240,7 @@ enum PlantedBug {
             return (parent, split, child) -> {
                 ShardStateMachine empty = host.machine(
                         split.newShard(), split.newEpoch(), child.ownership().slots());
-                empty.passOver(child.appliedIndex());
+                empty.skip(child.appliedIndex());
                 real.split(parent, split, empty);
             };
         }

@@ -277,8 +277,8 @@ final class Replica implements StateMachine, GroupListener {
     }
 
     @Override
-    public void passOver(long index) {
-        machine.passOver(index);
+    public void skip(long index) {
+        machine.skip(index);
     }
 
     @Override

@@ -5,7 +5,7 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.placement.Catalog;
 import io.elastickv.embedded.internal.placement.CatalogShard;
 import io.elastickv.embedded.internal.placement.CatalogState;
-import io.elastickv.embedded.internal.placement.Grave;
+import io.elastickv.embedded.internal.placement.Tombstone;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
@@ -53,9 +53,9 @@ final class Rest {
         if (!state.running().isEmpty()) {
             return "operations: " + state.running().values();
         }
-        for (Grave grave : state.graves().values()) {
-            if (!grave.nodes().isEmpty()) {
-                return "the grave of shard " + grave.shard() + " has " + grave.nodes();
+        for (Tombstone tombstone : state.tombstones().values()) {
+            if (!tombstone.nodes().isEmpty()) {
+                return "the tombstone of shard " + tombstone.shard() + " has " + tombstone.nodes();
             }
         }
         int next = 0;

@@ -4,11 +4,11 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MICRO;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
-import io.elastickv.embedded.internal.node.CheckpointFigures;
+import io.elastickv.embedded.internal.node.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.Checkpointer;
+import io.elastickv.embedded.internal.node.DutyCycle;
 import io.elastickv.embedded.internal.node.SnapshotFetcher;
 import io.elastickv.embedded.internal.node.SnapshotServer;
-import io.elastickv.embedded.internal.node.WorkPace;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.SteppedLoop;
 import io.elastickv.embedded.internal.raft.core.Configuration;
@@ -41,8 +41,8 @@ final class SimProcess {
     final Simulation simulation;
     final TreeMap<Integer, Replica> replicas = new TreeMap<>();
     final Map<Integer, RpcHandler> handlers = new HashMap<>();
-    final WorkPace pace;
-    final CheckpointFigures figures = new CheckpointFigures();
+    final DutyCycle pace;
+    final CheckpointMetrics figures = new CheckpointMetrics();
     final SnapshotFetcher fetcher;
     final SnapshotServer server;
     final Checkpointer checkpointer;
@@ -85,7 +85,7 @@ final class SimProcess {
                         Rpc.call(this, simulation.node(peer), method, payload, timeout, callback),
                 this::after,
                 this::nanos);
-        pace = new WorkPace(this::nanos, unused -> {});
+        pace = new DutyCycle(this::nanos, unused -> {});
         checkpointer = new Checkpointer(
                 log,
                 () -> replicas.values().stream().map(replica -> replica.group).toList(),

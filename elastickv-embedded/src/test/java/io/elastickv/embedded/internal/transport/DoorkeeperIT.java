@@ -77,7 +77,7 @@ final class DoorkeeperIT {
     @Test
     void whenTooManySayNothingTheOneThatIsSilentForLongestIsClosed() throws Exception {
         ServerSocket doorkeeper =
-                new Doorkeeper(DoorkeeperIT::waitForAWord, new NodeThreads("test"), 2 /* silent ones at most */);
+                new Doorkeeper(DoorkeeperIT::waitForAWord, new TransportThreads("test"), 2 /* silent ones at most */);
         open.add(doorkeeper);
         doorkeeper.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         CompletableFuture<Void> accepting = CompletableFuture.runAsync(() -> {

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A channel with a listener that remembers what it heard. */
-final class TestNode implements ClusterListener, AutoCloseable {
+final class TestNode implements ChannelListener, AutoCloseable {
     private static final AtomicLong INCARNATIONS = new AtomicLong(System.currentTimeMillis());
 
     final ClusterChannel channel;

@@ -96,7 +96,7 @@ public abstract class Call {
 
     /** Whether an argument is this word; {@code word} is in lower case ASCII. */
     public final boolean is(int index, String word) {
-        return Words.equal(arguments[index], word);
+        return Ascii.equal(arguments[index], word);
     }
 
     /**
@@ -138,7 +138,7 @@ public abstract class Call {
     /** An argument as a 64-bit integer; {@code error} is the reply if it is none. */
     public final long integer(int index, String error) {
         long[] value = new long[1];
-        if (!Words.parseLong(arguments[index], value)) {
+        if (!Ascii.parseLong(arguments[index], value)) {
             throw new CommandException(error);
         }
         return value[0];

@@ -90,7 +90,7 @@ final class CommandCommands {
 
     /** The command of a name as in {@code client|list}; null if there is none. */
     private @org.jspecify.annotations.Nullable CommandSpec named(byte[] name) {
-        String[] parts = Words.lower(name).split("\\|", -1);
+        String[] parts = Ascii.lower(name).split("\\|", -1);
         CommandSpec spec = table.byName(parts[0]);
         if (spec == null || parts.length == 1) {
             return spec;
@@ -142,7 +142,7 @@ final class CommandCommands {
             if (call.is(3, "module")) {
                 wanted = spec -> false;
             } else if (call.is(3, "aclcat")) {
-                String category = "@" + Words.lower(call.raw(4));
+                String category = "@" + Ascii.lower(call.raw(4));
                 wanted = spec -> CommandDescriptions.categories(spec).contains(category);
             } else if (call.is(3, "pattern")) {
                 Glob pattern = Glob.of(call.raw(4), true);

@@ -104,7 +104,7 @@ final class CommandDescriptions {
             return words(List.of(part.flags().split(" ")));
         }
         for (int i = 3; i < arguments.length; i++) {
-            if (Words.equal(arguments[i], "get")) {
+            if (Ascii.equal(arguments[i], "get")) {
                 return words(List.of("RW", "access", "update"));
             }
         }

@@ -53,9 +53,9 @@ public final class CommandTable {
 
     /** The command, or subcommand, that a client means; null if there is none. */
     public @Nullable CommandSpec find(byte[][] arguments) {
-        CommandSpec spec = commands.get(Words.lower(arguments[0]));
+        CommandSpec spec = commands.get(Ascii.lower(arguments[0]));
         if (spec != null && spec.isContainer() && arguments.length > 1) {
-            return spec.subcommand(Words.lower(arguments[1]));
+            return spec.subcommand(Ascii.lower(arguments[1]));
         }
         return spec;
     }
@@ -77,9 +77,9 @@ public final class CommandTable {
     }
 
     private String unknown(byte[][] arguments) {
-        String name = Words.lower(arguments[0]);
+        String name = Ascii.lower(arguments[0]);
         CommandSpec container = commands.get(name);
-        String reason = refused.get(container == null ? name : name + "|" + Words.lower(arguments[1]));
+        String reason = refused.get(container == null ? name : name + "|" + Ascii.lower(arguments[1]));
         if (reason != null) {
             return reason;
         }

@@ -114,8 +114,8 @@ final class ConfigCommands {
                         found.put(name, value);
                     }
                 });
-            } else if (present.containsKey(Words.lower(call.raw(i)))) {
-                found.put(asked, present.getOrDefault(Words.lower(call.raw(i)), ""));
+            } else if (present.containsKey(Ascii.lower(call.raw(i)))) {
+                found.put(asked, present.getOrDefault(Ascii.lower(call.raw(i)), ""));
             }
         }
         List<Reply> items = new ArrayList<>();
@@ -133,7 +133,7 @@ final class ConfigCommands {
         Map<String, String> present = parameters();
         Map<String, String> changes = new LinkedHashMap<>();
         for (int i = 2; i < call.size(); i += 2) {
-            String name = Words.lower(call.raw(i));
+            String name = Ascii.lower(call.raw(i));
             String value = new String(call.raw(i + 1), ISO_8859_1);
             String now = present.get(name);
             if (now == null) {

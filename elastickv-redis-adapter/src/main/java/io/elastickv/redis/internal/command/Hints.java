@@ -124,7 +124,7 @@ final class Hints {
     private static void number(String name, long initial, long least, long most) {
         HINTS.put(name, new Hint(Long.toString(initial), value -> {
             long[] number = new long[1];
-            if (!Words.parseLong(value.getBytes(ISO_8859_1), number)) {
+            if (!Ascii.parseLong(value.getBytes(ISO_8859_1), number)) {
                 throw new IllegalArgumentException("argument couldn't be parsed into an integer");
             }
             return within(number[0], least, most);

@@ -79,7 +79,7 @@ public final class Multi {
      * @return what the client is told
      */
     public CommandException refused(byte[] command, CommandException error) {
-        if (Words.equal(command, "exec")) {
+        if (Ascii.equal(command, "exec")) {
             discard();
             String reason = String.valueOf(error.getMessage());
             return new CommandException("EXECABORT Transaction discarded because of: "

@@ -74,7 +74,7 @@ final class ObjectCommands {
     }
 
     private static String encoding(byte[] value) {
-        if (Words.isLong(value)) {
+        if (Ascii.isLong(value)) {
             return "int";
         }
         return value.length <= EMBEDDED_BYTES ? "embstr" : "raw";
@@ -82,6 +82,6 @@ final class ObjectCommands {
 
     private static boolean isShared(byte[] value) {
         long[] number = new long[1];
-        return Words.parseLong(value, number) && number[0] >= 0 && number[0] < SHARED_INTEGERS;
+        return Ascii.parseLong(value, number) && number[0] >= 0 && number[0] < SHARED_INTEGERS;
     }
 }

@@ -312,7 +312,7 @@ final class Overlay {
         Optional<Entry> present = findWhole(key);
         long[] value = new long[1];
         if (present.isPresent()
-                && !Words.parseLong(UnsafeBytes.array(Objects.requireNonNull(present.get().value)), value)) {
+                && !Ascii.parseLong(UnsafeBytes.array(Objects.requireNonNull(present.get().value)), value)) {
             throw new InvalidRequestException(Reason.NOT_AN_INTEGER, "not a decimal 64-bit integer");
         }
         long sum = value[0] + delta;

@@ -56,7 +56,7 @@ final class ServerCommands {
     private void info(Call call) {
         List<String> sections = new ArrayList<>();
         for (int i = 1; i < call.size(); i++) {
-            sections.add(Words.lower(call.raw(i)));
+            sections.add(Ascii.lower(call.raw(i)));
         }
         if (!ServerInfo.wantsKeyspace(sections)) {
             call.reply(Reply.verbatim(info.text(sections, -1)));

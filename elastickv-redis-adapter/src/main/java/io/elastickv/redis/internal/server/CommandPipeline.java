@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.server;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
+import io.elastickv.redis.internal.command.Ascii;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.CommandSpec;
@@ -10,7 +11,6 @@ import io.elastickv.redis.internal.command.Failures;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.command.Statistics;
 import io.elastickv.redis.internal.command.Transaction;
-import io.elastickv.redis.internal.command.Words;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayDeque;
@@ -169,7 +169,7 @@ final class CommandPipeline {
     }
 
     private void begin(PendingCall call, byte[][] arguments) {
-        if (Words.equal(arguments[0], "post") || Words.equal(arguments[0], "host:")) {
+        if (Ascii.equal(arguments[0], "post") || Ascii.equal(arguments[0], "host:")) {
             LOG.warn(
                     "Client {} sends HTTP: a web page may be attacking this port. Connection closed.",
                     client.remoteAddress());

@@ -112,7 +112,7 @@ public final class GroupLog {
      * @param maxEntries at most so many entries; positive
      * @param maxBytes at most so many bytes of payload, but always one entry
      */
-    public void read(long fromIndex, long toIndexInclusive, int maxEntries, long maxBytes, ReadCallback callback) {
+    public void read(long fromIndex, long toIndexInclusive, int maxEntries, long maxBytes, LogReadCallback callback) {
         log.reader().read(this, fromIndex, toIndexInclusive, maxEntries, maxBytes, callback);
     }
 

@@ -86,7 +86,7 @@ final class LogReader {
         return !waiting.isEmpty();
     }
 
-    void read(GroupLog group, long from, long to, int maxEntries, long maxBytes, ReadCallback callback) {
+    void read(GroupLog group, long from, long to, int maxEntries, long maxBytes, LogReadCallback callback) {
         if (!execute(() -> serve(group, from, to, maxEntries, maxBytes, callback))) {
             callback.failed(log.closedException());
         }
@@ -107,7 +107,7 @@ final class LogReader {
 
     List<LogEntry> readNow(GroupLog group, long from, long to, int maxEntries, long maxBytes) {
         CompletableFuture<List<LogEntry>> result = new CompletableFuture<>();
-        read(group, from, to, maxEntries, maxBytes, new ReadCallback() {
+        read(group, from, to, maxEntries, maxBytes, new LogReadCallback() {
             @Override
             public void entries(List<LogEntry> entries) {
                 result.complete(entries);
@@ -169,7 +169,7 @@ final class LogReader {
         }));
     }
 
-    private void serve(GroupLog group, long from, long to, int maxEntries, long maxBytes, ReadCallback callback) {
+    private void serve(GroupLog group, long from, long to, int maxEntries, long maxBytes, LogReadCallback callback) {
         GroupLog.ReadPlan plan = null;
         List<LogEntry> entries;
         try {
@@ -212,7 +212,7 @@ final class LogReader {
         return problem;
     }
 
-    private void answer(ReadCallback callback, List<LogEntry> entries, @Nullable Throwable failure) {
+    private void answer(LogReadCallback callback, List<LogEntry> entries, @Nullable Throwable failure) {
         while (true) {
             try {
                 if (failure == null) {

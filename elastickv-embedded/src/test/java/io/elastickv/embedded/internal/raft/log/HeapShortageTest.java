@@ -102,7 +102,7 @@ class HeapShortageTest {
             });
             List<Throwable> failures = new ArrayList<>();
             List<LogEntry> read = new ArrayList<>();
-            ReadCallback callback = new ReadCallback() {
+            LogReadCallback callback = new LogReadCallback() {
                 @Override
                 public void entries(List<LogEntry> entries) {
                     read.addAll(entries);

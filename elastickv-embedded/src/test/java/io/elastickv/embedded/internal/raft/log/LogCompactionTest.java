@@ -464,7 +464,7 @@ class LogCompactionTest {
                 assertThat(future.awaitDurable()).isTrue();
                 fill(log, model, 1, 40);
             });
-            group.read(1, 5, 5, 100_000, new ReadCallback() {
+            group.read(1, 5, 5, 100_000, new LogReadCallback() {
                 @Override
                 public void entries(List<LogEntry> entries) {
                     failure.set(new AssertionError("read " + entries));

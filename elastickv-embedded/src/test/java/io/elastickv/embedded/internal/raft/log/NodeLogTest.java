@@ -240,7 +240,7 @@ class NodeLogTest {
             Completions.submit(log, new Model(), new Model.Step().entry(1, 1, 1, bytes("a")))
                     .awaitDurable();
             CompletableFuture<String> name = new CompletableFuture<>();
-            log.group(1).read(1, 1, 1, 1, new ReadCallback() {
+            log.group(1).read(1, 1, 1, 1, new LogReadCallback() {
                 @Override
                 public void entries(List<LogEntry> entries) {
                     name.complete(Thread.currentThread().getName() + " " + entries.size());
@@ -463,7 +463,7 @@ class NodeLogTest {
             log.submit(new LogBatch(completion).add(3, entry));
             log.submit(new LogBatch(completion).addCommit(3, 1));
             assertThat(log.group(3).lastIndex()).isZero();
-            log.group(3).read(1, 10, 10, 1000, new ReadCallback() {
+            log.group(3).read(1, 10, 10, 1000, new LogReadCallback() {
                 @Override
                 public void entries(List<LogEntry> entries) {
                     events.add("read " + entries);
