@@ -48,6 +48,8 @@ final class ArchitectureTest {
             "routing",
             "shard",
             "storage",
+            "storage.engine",
+            "storage.checkpoint",
             "command",
             "raft",
             "raft.log",
@@ -199,7 +201,7 @@ final class ArchitectureTest {
     @Test
     void onlyStoragesChronicleClassesKnowChronicle() {
         check(noClasses()
-                .that(DescribedPredicate.not(in("storage")
+                .that(DescribedPredicate.not(in("storage.engine")
                         .and(DescribedPredicate.describe(
                                 "named Chronicle*",
                                 type -> type.getName()

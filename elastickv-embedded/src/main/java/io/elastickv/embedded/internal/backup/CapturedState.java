@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.storage.EntrySink;
+import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
 import java.io.IOException;
 import java.util.List;
 

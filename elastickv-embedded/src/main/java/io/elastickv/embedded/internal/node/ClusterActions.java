@@ -5,7 +5,7 @@ import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.Actions;
 import io.elastickv.embedded.internal.placement.Ownership;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.storage.GivenSlots;
+import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;

@@ -125,7 +125,7 @@ public record NodeConfig(
     }
 
     /** {@link #storage} as the storage calls it. */
-    io.elastickv.embedded.internal.storage.StorageEngine engine() {
-        return io.elastickv.embedded.internal.storage.StorageEngine.valueOf(storage.name());
+    io.elastickv.embedded.internal.storage.engine.StorageEngine engine() {
+        return io.elastickv.embedded.internal.storage.engine.StorageEngine.valueOf(storage.name());
     }
 }

@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.raft.log.Durability;
 import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
-import io.elastickv.embedded.internal.storage.StorageException;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.List;

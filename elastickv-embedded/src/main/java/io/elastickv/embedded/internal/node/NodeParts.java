@@ -11,7 +11,7 @@ import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
-import io.elastickv.embedded.internal.storage.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import java.nio.file.Path;
 import java.util.SplittableRandom;

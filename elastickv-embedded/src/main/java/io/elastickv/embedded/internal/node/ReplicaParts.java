@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
-import io.elastickv.embedded.internal.storage.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;

@@ -2,11 +2,11 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.shard.LoadedState;
-import io.elastickv.embedded.internal.storage.CheckpointDamagedException;
-import io.elastickv.embedded.internal.storage.CheckpointDirectory;
-import io.elastickv.embedded.internal.storage.CheckpointManifest;
-import io.elastickv.embedded.internal.storage.StagedCheckpoint;
-import io.elastickv.embedded.internal.storage.StagedCheckpoint.Piece;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
+import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint;
+import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint.Piece;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.io.IOException;

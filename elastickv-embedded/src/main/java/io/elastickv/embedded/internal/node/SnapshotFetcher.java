@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.shard.LoadedState;
-import io.elastickv.embedded.internal.storage.CheckpointDirectory;
-import io.elastickv.embedded.internal.storage.CheckpointManifest;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.io.IOException;
 import java.util.ArrayDeque;

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.common.GroupName;
-import io.elastickv.embedded.internal.storage.CheckpointDirectory.Hold;
-import io.elastickv.embedded.internal.storage.CheckpointManifest;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory.Hold;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.io.IOException;

@@ -2,9 +2,9 @@ package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.command.Piece;
-import io.elastickv.embedded.internal.storage.GivenSlots;
 import io.elastickv.embedded.internal.storage.ShardStore;
-import io.elastickv.embedded.internal.storage.SlotSpan;
+import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.util.List;
 
 /**

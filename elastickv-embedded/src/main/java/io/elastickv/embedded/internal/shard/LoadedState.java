@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.storage.CheckpointManifest;
-import io.elastickv.embedded.internal.storage.GivenSlots;
 import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
+import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import org.jspecify.annotations.Nullable;
 
 /** A state read from a checkpoint, to be installed. Not thread-safe. */

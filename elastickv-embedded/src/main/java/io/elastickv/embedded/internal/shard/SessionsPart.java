@@ -7,11 +7,11 @@ import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ResultCodec;
-import io.elastickv.embedded.internal.storage.CheckpointFile;
-import io.elastickv.embedded.internal.storage.CheckpointInput;
-import io.elastickv.embedded.internal.storage.CheckpointOutput;
-import io.elastickv.embedded.internal.storage.CheckpointSource;
-import io.elastickv.embedded.internal.storage.SlotSpan;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointInput;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointOutput;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSource;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +65,7 @@ final class SessionsPart implements CheckpointSource.Part {
         this.sessions = sessions;
     }
 
-    /** See {@link io.elastickv.embedded.internal.storage.CheckpointManifest#sessionsVersion}: what the contents need. */
+    /** See {@link io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest#sessionsVersion}: what the contents need. */
     int version() {
         return version;
     }
@@ -184,7 +184,7 @@ final class SessionsPart implements CheckpointSource.Part {
     /**
      * Reads what was written into an empty table.
      *
-     * @param version see {@link io.elastickv.embedded.internal.storage.CheckpointManifest#sessionsVersion}
+     * @param version see {@link io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest#sessionsVersion}
      * @param first the limits that a log begins with
      */
     static Contents read(CheckpointInput in, int version, SessionLimits first) throws IOException {

@@ -10,14 +10,14 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.raft.StateMachine;
 import io.elastickv.embedded.internal.storage.CaptureBound;
-import io.elastickv.embedded.internal.storage.CheckpointDirectory;
-import io.elastickv.embedded.internal.storage.CheckpointManifest;
-import io.elastickv.embedded.internal.storage.GivenSlots;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotMovedException;
-import io.elastickv.embedded.internal.storage.StorageEngine;
-import io.elastickv.embedded.internal.storage.StorageException;
-import io.elastickv.embedded.internal.storage.StorageOptions;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
+import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
+import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -258,7 +258,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     /**
      * Reads a state from a checkpoint, off the apply thread; changes nothing here.
      *
-     * @throws io.elastickv.embedded.internal.storage.CheckpointDamagedException if it is damaged
+     * @throws io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException if it is damaged
      */
     public LoadedState load(CheckpointDirectory directory, CheckpointManifest manifest) throws IOException {
         try (StateLoad load = beginLoad(directory, manifest)) {

@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.shard;
 
-import io.elastickv.embedded.internal.storage.CaptureFailedException;
-import io.elastickv.embedded.internal.storage.CheckpointSource;
-import io.elastickv.embedded.internal.storage.GivenSlots;
-import io.elastickv.embedded.internal.storage.SlotSpan;
 import io.elastickv.embedded.internal.storage.StoreCapture;
+import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSource;
+import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,14 +1,14 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.KeySlot;
-import io.elastickv.embedded.internal.storage.CheckpointDirectory;
-import io.elastickv.embedded.internal.storage.CheckpointFile;
-import io.elastickv.embedded.internal.storage.CheckpointInput;
-import io.elastickv.embedded.internal.storage.CheckpointManifest;
-import io.elastickv.embedded.internal.storage.CheckpointSink;
-import io.elastickv.embedded.internal.storage.GivenSlots;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.StoreLoader;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointInput;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSink;
+import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +66,7 @@ public final class StateLoad implements AutoCloseable {
     /**
      * Loads one of them, from 0 on, each once.
      *
-     * @throws io.elastickv.embedded.internal.storage.CheckpointDamagedException if it is damaged; the load is to be closed then
+     * @throws io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException if it is damaged; the load is to be closed then
      */
     public void loadFile(int file) throws IOException {
         CheckpointFile described = manifest.files().get(file);

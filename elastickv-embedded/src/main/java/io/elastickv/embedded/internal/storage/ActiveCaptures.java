@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage;
 
+import io.elastickv.embedded.internal.storage.engine.ReaderGate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -1,6 +1,17 @@
 package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointOutput;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSource;
+import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.embedded.internal.storage.engine.Bucket;
+import io.elastickv.embedded.internal.storage.engine.BucketPass;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import io.elastickv.embedded.internal.storage.engine.LargeValue;
+import io.elastickv.embedded.internal.storage.engine.PassBuffer;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;

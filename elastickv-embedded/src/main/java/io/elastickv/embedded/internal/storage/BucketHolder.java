@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.storage;
 
+import io.elastickv.embedded.internal.storage.engine.Bucket;
+import io.elastickv.embedded.internal.storage.engine.GateRef;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,6 +1,16 @@
 package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.embedded.internal.storage.engine.Bucket;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import io.elastickv.embedded.internal.storage.engine.GateRef;
+import io.elastickv.embedded.internal.storage.engine.LargeValue;
+import io.elastickv.embedded.internal.storage.engine.ReaderGate;
+import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Collections;

@@ -1,5 +1,8 @@
 package io.elastickv.embedded.internal.storage;
 
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.embedded.internal.storage.engine.LargeValue;
+import io.elastickv.embedded.internal.storage.engine.ReaderGate;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -1,6 +1,15 @@
 package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.embedded.internal.storage.engine.Bucket;
+import io.elastickv.embedded.internal.storage.engine.BucketPass;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import io.elastickv.embedded.internal.storage.engine.GateRef;
+import io.elastickv.embedded.internal.storage.engine.LargeValue;
+import io.elastickv.embedded.internal.storage.engine.PassBuffer;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.storage;
 
-import io.elastickv.embedded.internal.storage.Bucket.KeyCursor;
+import io.elastickv.embedded.internal.storage.engine.Bucket.KeyCursor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage;
 
+import io.elastickv.embedded.internal.storage.engine.BucketPass;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.function.Predicate;

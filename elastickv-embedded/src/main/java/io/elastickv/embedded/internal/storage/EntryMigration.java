@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage;
 
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

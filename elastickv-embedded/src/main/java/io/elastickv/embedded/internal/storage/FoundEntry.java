@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.storage.engine.Bucket;
+import io.elastickv.embedded.internal.storage.engine.LargeValue;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage;
 
+import io.elastickv.embedded.internal.storage.engine.Bucket;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A bucket that nobody changes any more; it is closed when the last who needs it has released it. Thread-safe. */

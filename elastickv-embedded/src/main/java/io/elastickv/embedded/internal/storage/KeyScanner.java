@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.command.ScanPosition;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

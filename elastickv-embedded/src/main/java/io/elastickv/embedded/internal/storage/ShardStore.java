@@ -1,6 +1,13 @@
 package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.storage.engine.Bucket;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import io.elastickv.embedded.internal.storage.engine.LargeValue;
+import io.elastickv.embedded.internal.storage.engine.ReaderGate;
+import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,5 +1,9 @@
 package io.elastickv.embedded.internal.storage;
 
+import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSource;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.embedded.internal.storage.engine.PassBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -1,5 +1,9 @@
 package io.elastickv.embedded.internal.storage;
 
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointInput;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
+import io.elastickv.embedded.internal.storage.engine.Bucket;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.raft.ReplicaFixture;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendRequest;
-import io.elastickv.embedded.internal.storage.EntrySink;
+import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
 import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcHandler;

@@ -33,7 +33,7 @@ import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shard.SplitHost;
-import io.elastickv.embedded.internal.storage.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.io.IOException;

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.storage.GivenSlots;
-import io.elastickv.embedded.internal.storage.SlotSpan;
+import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;

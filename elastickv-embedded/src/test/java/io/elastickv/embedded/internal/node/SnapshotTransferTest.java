@@ -6,7 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.elastickv.embedded.internal.node.TransferFixture.End;
 import io.elastickv.embedded.internal.node.TransferFixture.Node;
-import io.elastickv.embedded.internal.storage.CheckpointDamagedException;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -13,8 +13,8 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.shard.MeterReading;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
-import io.elastickv.embedded.internal.storage.StorageEngine;
-import io.elastickv.embedded.internal.storage.StorageOptions;
+import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

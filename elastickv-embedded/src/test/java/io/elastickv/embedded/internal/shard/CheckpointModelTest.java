@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.internal.files.FaultyFiles;
-import io.elastickv.embedded.internal.storage.CheckpointDirectory;
-import io.elastickv.embedded.internal.storage.CheckpointManifest;
-import io.elastickv.embedded.internal.storage.CheckpointWrite;
-import io.elastickv.embedded.internal.storage.StorageEngine;
-import io.elastickv.embedded.internal.storage.StorageOptions;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointWrite;
+import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;

@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.command.CommandResult.Written;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.StoredValue;
-import io.elastickv.embedded.internal.storage.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -11,8 +11,8 @@ import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.StoredValue;
-import io.elastickv.embedded.internal.storage.StorageEngine;
-import io.elastickv.embedded.internal.storage.StorageOptions;
+import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 
 /** A machine that owns all slots, with a log position and a clock that tests move. */
 final class ShardFixture implements AutoCloseable {

@@ -14,8 +14,8 @@ import io.elastickv.embedded.internal.command.ExpiryRule;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
-import io.elastickv.embedded.internal.storage.StorageEngine;
-import io.elastickv.embedded.internal.storage.StorageException;
+import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -320,7 +320,9 @@ class ShardStateMachineTest {
     @EnumSource(StorageEngine.class)
     void theLargestKeysAndValuesFit(StorageEngine engine) {
         try (ShardFixture shard = new ShardFixture(
-                engine, io.elastickv.embedded.internal.storage.StorageOptions.DEFAULTS, SlotRanges.of(0, 16383))) {
+                engine,
+                io.elastickv.embedded.internal.storage.engine.StorageOptions.DEFAULTS,
+                SlotRanges.of(0, 16383))) {
             byte[] key = new byte[64 * 1024];
             Arrays.fill(key, (byte) 7);
             for (int length : new int[] {0, 1, 16 * 1024 - 1, 16 * 1024, 16 * 1024 + 1, 16 * 1024 * 1024}) {

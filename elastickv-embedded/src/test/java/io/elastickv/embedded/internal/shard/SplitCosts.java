@@ -8,8 +8,8 @@ import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.Precondition;
-import io.elastickv.embedded.internal.storage.StorageEngine;
-import io.elastickv.embedded.internal.storage.StorageOptions;
+import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.Arrays;
 
 /**

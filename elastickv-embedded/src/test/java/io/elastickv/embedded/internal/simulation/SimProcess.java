@@ -15,7 +15,7 @@ import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.simulation.SimulatedDisk.Unsynced;
-import io.elastickv.embedded.internal.storage.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.io.IOException;
 import java.io.UncheckedIOException;

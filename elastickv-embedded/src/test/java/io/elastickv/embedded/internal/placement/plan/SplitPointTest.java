@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.placement.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.storage.StorageOptions;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;

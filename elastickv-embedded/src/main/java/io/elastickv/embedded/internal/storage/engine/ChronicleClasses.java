@@ -1,0 +1,89 @@
+package io.elastickv.embedded.internal.storage.engine;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.invoke.MethodHandles;
+import net.openhft.chronicle.hash.VanillaGlobalMutableState;
+import net.openhft.compiler.CachedCompiler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Defines classes of ours in Chronicle's packages, under the names that Chronicle looks for, so that it needs no Java compiler.
+ * A class file is taken from here and its name replaced in the constant pool (Java Virtual Machine Specification, section 4.4):
+ * a class of those packages in our jar would split them between two modules.
+ */
+final class ChronicleClasses {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ChronicleClasses.class);
+
+    private static final int UTF8 = 1;
+    private static final int LONG = 5;
+    private static final int DOUBLE = 6;
+
+    private ChronicleClasses() {}
+
+    /** Does it, or leaves it to Chronicle to compile. To be called once, before the first map. */
+    static void define() {
+        define(
+                ChronicleMutableState.class,
+                VanillaGlobalMutableState.class,
+                VanillaGlobalMutableState.class.getSimpleName() + "$$Native");
+        if (ModuleLayer.boot().findModule("jdk.compiler").isEmpty()) {
+            define(ChronicleCompiler.class, CachedCompiler.class, "CompilerUtils");
+        }
+    }
+
+    /** Defines {@code ours} as {@code simpleName} in the package of {@code neighbour}. */
+    private static void define(Class<?> ours, Class<?> neighbour, String simpleName) {
+        String name = neighbour.getPackageName().replace('.', '/') + '/' + simpleName;
+        try (InputStream in = ours.getResourceAsStream(ours.getSimpleName() + ".class")) {
+            if (in == null) {
+                LOG.debug("no class file of {}: Chronicle compiles its own", ours);
+                return;
+            }
+            byte[] renamed = rename(in.readAllBytes(), ours.getName().replace('.', '/'), name);
+            MethodHandles.privateLookupIn(neighbour, MethodHandles.lookup()).defineClass(renamed);
+        } catch (IOException | IllegalAccessException | LinkageError e) {
+            LOG.debug("{} cannot be defined: Chronicle compiles or loads its own", name, e);
+        }
+    }
+
+    private static byte[] rename(byte[] classFile, String from, String to) throws IOException {
+        DataInputStream in = new DataInputStream(new ByteArrayInputStream(classFile));
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        DataOutputStream out = new DataOutputStream(bytes);
+        out.writeLong(in.readLong()); // magic and versions
+        int count = in.readUnsignedShort();
+        out.writeShort(count);
+        for (int i = 1; i < count; i++) {
+            int tag = in.readUnsignedByte();
+            out.writeByte(tag);
+            if (tag == UTF8) {
+                out.writeUTF(in.readUTF().replace(from, to));
+                continue;
+            }
+            out.write(in.readNBytes(lengthOf(tag)));
+            if (tag == LONG || tag == DOUBLE) {
+                i++; // these take two places
+            }
+        }
+        in.transferTo(out);
+        return bytes.toByteArray();
+    }
+
+    /** The bytes behind the tag of a constant. */
+    private static int lengthOf(int tag) throws IOException {
+        return switch (tag) {
+            case 7, 8, 16, 19, 20 -> 2; // class, string, method type, module, package
+            case 15 -> 3; // method handle
+            case 3, 4, 9, 10, 11, 12, 17, 18 -> 4; // int, float, references, name and type, dynamic
+            case LONG, DOUBLE -> 8;
+            default -> throw new IOException("constant of type " + tag);
+        };
+    }
+}
