@@ -12,7 +12,7 @@ import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.node.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
-import io.elastickv.embedded.internal.placement.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

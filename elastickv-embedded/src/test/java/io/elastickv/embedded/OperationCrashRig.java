@@ -7,7 +7,7 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.ShardInfo;
-import io.elastickv.embedded.internal.placement.CrashingCatalogStore;
+import io.elastickv.embedded.internal.placement.catalog.CrashingCatalogStore;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,7 +7,7 @@ import io.elastickv.api.OperationInfo;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.placement.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import java.time.Duration;
 import java.util.List;

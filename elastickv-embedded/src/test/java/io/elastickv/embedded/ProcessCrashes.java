@@ -4,10 +4,10 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeConfig;
 import io.elastickv.embedded.internal.node.NodeInspection;
-import io.elastickv.embedded.internal.placement.CatalogException;
-import io.elastickv.embedded.internal.placement.CatalogState;
-import io.elastickv.embedded.internal.placement.CrashingCatalogStore;
-import io.elastickv.embedded.internal.placement.DriverSettings;
+import io.elastickv.embedded.internal.placement.catalog.CatalogException;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.CrashingCatalogStore;
+import io.elastickv.embedded.internal.placement.driver.DriverSettings;
 import java.nio.file.Path;
 import java.util.List;
 

@@ -43,7 +43,9 @@ final class ArchitectureTest {
     private static final List<String> LAYERS = List.of(
             "node",
             "backup",
-            "placement",
+            "placement.driver",
+            "placement.load",
+            "placement.catalog",
             "placement.plan",
             "routing",
             "shard",
@@ -58,8 +60,16 @@ final class ArchitectureTest {
             "files",
             "common");
 
-    private static final Set<String> MAY_USE_API =
-            Set.of("common", "node", "backup", "placement", "placement.plan", "routing", "shard");
+    private static final Set<String> MAY_USE_API = Set.of(
+            "common",
+            "node",
+            "backup",
+            "placement.driver",
+            "placement.load",
+            "placement.catalog",
+            "placement.plan",
+            "routing",
+            "shard");
     private static final String TRANSPORT = "transport";
 
     private static JavaClasses classes;

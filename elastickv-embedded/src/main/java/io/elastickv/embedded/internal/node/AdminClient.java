@@ -5,7 +5,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.AdminProtocol.Kind;
 import io.elastickv.embedded.internal.node.AdminProtocol.Request;
-import io.elastickv.embedded.internal.placement.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.NodeRpc;

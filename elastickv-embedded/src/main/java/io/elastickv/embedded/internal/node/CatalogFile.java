@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.files.NodeFiles;
-import io.elastickv.embedded.internal.placement.CatalogDelta;
-import io.elastickv.embedded.internal.placement.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.placement.CatalogDelta;
-import io.elastickv.embedded.internal.placement.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.transport.NodeRpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;

@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.command.ClusterVersion;
-import io.elastickv.embedded.internal.placement.ClusterLayout;
-import io.elastickv.embedded.internal.placement.Member;
-import io.elastickv.embedded.internal.placement.Observations;
-import io.elastickv.embedded.internal.placement.ObservedNode;
-import io.elastickv.embedded.internal.placement.ReplicaSet;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.placement.driver.Observations;
+import io.elastickv.embedded.internal.placement.driver.ObservedNode;
+import io.elastickv.embedded.internal.placement.driver.ReplicaSet;
 import io.elastickv.embedded.internal.placement.plan.Loads;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
 import io.elastickv.embedded.internal.raft.MemberId;

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.placement.CatalogOperation;
-import io.elastickv.embedded.internal.placement.EventSink;
-import io.elastickv.embedded.internal.placement.PastOperation;
+import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
+import io.elastickv.embedded.internal.placement.catalog.PastOperation;
+import io.elastickv.embedded.internal.placement.driver.EventSink;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

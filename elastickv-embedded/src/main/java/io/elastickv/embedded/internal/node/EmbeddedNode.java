@@ -9,7 +9,7 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NodeMetrics;
 import io.elastickv.embedded.internal.backup.BackupService;
 import io.elastickv.embedded.internal.command.ClusterVersion;
-import io.elastickv.embedded.internal.placement.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;

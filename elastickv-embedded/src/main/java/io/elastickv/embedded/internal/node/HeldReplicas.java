@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.placement.ClusterLayout;
-import io.elastickv.embedded.internal.placement.ReplicaKey;
-import io.elastickv.embedded.internal.placement.ShardPlacement;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
+import io.elastickv.embedded.internal.placement.catalog.ShardPlacement;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.placement.ClusterLayout;
-import io.elastickv.embedded.internal.placement.Member;
-import io.elastickv.embedded.internal.placement.Succession;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.placement.catalog.Succession;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.JoinProtocol.Join;
-import io.elastickv.embedded.internal.placement.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;

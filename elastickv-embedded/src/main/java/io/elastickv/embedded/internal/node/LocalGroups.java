@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node;
 import io.elastickv.embedded.internal.backup.ExportableShard;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.common.GroupName;
-import io.elastickv.embedded.internal.placement.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.core.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.RaftMessageCodec;
 import io.elastickv.embedded.internal.raft.core.Role;

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.placement.ClusterLayout;
-import io.elastickv.embedded.internal.placement.Member;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.raft.log.Durability;
 import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;

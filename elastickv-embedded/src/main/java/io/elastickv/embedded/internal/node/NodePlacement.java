@@ -1,12 +1,12 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.command.ClusterVersion;
-import io.elastickv.embedded.internal.placement.CatalogState;
-import io.elastickv.embedded.internal.placement.ClusterLayout;
-import io.elastickv.embedded.internal.placement.LoadReporter;
-import io.elastickv.embedded.internal.placement.LoadTable;
-import io.elastickv.embedded.internal.placement.PlacementDriver;
-import io.elastickv.embedded.internal.placement.ScalingRunner;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.driver.PlacementDriver;
+import io.elastickv.embedded.internal.placement.driver.ScalingRunner;
+import io.elastickv.embedded.internal.placement.load.LoadReporter;
+import io.elastickv.embedded.internal.placement.load.LoadTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ClusterVersion;
-import io.elastickv.embedded.internal.placement.Succession;
+import io.elastickv.embedded.internal.placement.catalog.Succession;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.NodeInfo;
 import io.elastickv.embedded.internal.command.ClusterVersion;
-import io.elastickv.embedded.internal.placement.ClusterLayout;
-import io.elastickv.embedded.internal.placement.Member;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

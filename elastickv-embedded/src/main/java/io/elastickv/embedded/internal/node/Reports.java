@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.placement.Catalog;
-import io.elastickv.embedded.internal.placement.LoadReport;
-import io.elastickv.embedded.internal.placement.LoadReportCodec;
-import io.elastickv.embedded.internal.placement.LoadReporter;
-import io.elastickv.embedded.internal.placement.LoadTable;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.load.LoadReport;
+import io.elastickv.embedded.internal.placement.load.LoadReportCodec;
+import io.elastickv.embedded.internal.placement.load.LoadReporter;
+import io.elastickv.embedded.internal.placement.load.LoadTable;
 import io.elastickv.embedded.internal.placement.plan.Loads;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;

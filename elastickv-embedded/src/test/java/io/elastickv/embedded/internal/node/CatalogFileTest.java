@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.internal.files.NodeFiles;
-import io.elastickv.embedded.internal.placement.CatalogState;
-import io.elastickv.embedded.internal.placement.ClusterLayout;
-import io.elastickv.embedded.internal.placement.Member;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

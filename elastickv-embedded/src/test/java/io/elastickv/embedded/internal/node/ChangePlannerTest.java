@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.node.ChangePlanner.Make;
 import io.elastickv.embedded.internal.node.ChangePlanner.Rest;
 import io.elastickv.embedded.internal.node.ChangePlanner.Sight;
 import io.elastickv.embedded.internal.node.ChangePlanner.Step;
-import io.elastickv.embedded.internal.placement.ReplicaKey;
+import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.core.MemberChange.AddLearner;

@@ -6,7 +6,7 @@ import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.command.ClusterVersion;
-import io.elastickv.embedded.internal.placement.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.NoNetwork;
 import io.elastickv.embedded.internal.routing.Claim;

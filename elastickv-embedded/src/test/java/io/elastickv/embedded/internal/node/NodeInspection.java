@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.embedded.internal.placement.Catalog;
-import io.elastickv.embedded.internal.placement.CatalogShard;
-import io.elastickv.embedded.internal.placement.CatalogState;
-import io.elastickv.embedded.internal.placement.ReplicaKey;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import io.elastickv.embedded.internal.raft.MemberId;

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.PlannedOperation;
-import io.elastickv.embedded.internal.placement.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.Plan;
 import io.elastickv.embedded.internal.placement.plan.Rule;

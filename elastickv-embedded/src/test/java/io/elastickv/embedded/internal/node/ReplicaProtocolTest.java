@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Change;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Made;
 import io.elastickv.embedded.internal.node.ReplicaProtocol.Make;
-import io.elastickv.embedded.internal.placement.ReplicaKey;
+import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.LocalCluster;
-import io.elastickv.embedded.internal.placement.ClusterLayout;
-import io.elastickv.embedded.internal.placement.ReplicaKey;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

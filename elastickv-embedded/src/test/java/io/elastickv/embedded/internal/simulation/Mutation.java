@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.simulation;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
-import io.elastickv.embedded.internal.placement.Actions;
+import io.elastickv.embedded.internal.placement.driver.Actions;
 import io.elastickv.embedded.internal.raft.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.core.RaftConfig;

@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.simulation;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.common.Answer;
-import io.elastickv.embedded.internal.placement.Actions;
-import io.elastickv.embedded.internal.placement.Ownership;
+import io.elastickv.embedded.internal.placement.driver.Actions;
+import io.elastickv.embedded.internal.placement.driver.Ownership;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

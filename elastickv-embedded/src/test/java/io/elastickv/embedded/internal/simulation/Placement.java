@@ -2,14 +2,14 @@ package io.elastickv.embedded.internal.simulation;
 
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 
-import io.elastickv.embedded.internal.placement.CatalogException;
-import io.elastickv.embedded.internal.placement.CatalogOperation;
-import io.elastickv.embedded.internal.placement.CatalogState;
-import io.elastickv.embedded.internal.placement.EventSink;
-import io.elastickv.embedded.internal.placement.PastOperation;
-import io.elastickv.embedded.internal.placement.PlacementDriver;
-import io.elastickv.embedded.internal.placement.RefusedException;
-import io.elastickv.embedded.internal.placement.Request;
+import io.elastickv.embedded.internal.placement.catalog.CatalogException;
+import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.PastOperation;
+import io.elastickv.embedded.internal.placement.driver.EventSink;
+import io.elastickv.embedded.internal.placement.driver.PlacementDriver;
+import io.elastickv.embedded.internal.placement.driver.RefusedException;
+import io.elastickv.embedded.internal.placement.driver.Request;
 import java.util.ArrayDeque;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.common.Answer;
-import io.elastickv.embedded.internal.placement.Actions;
+import io.elastickv.embedded.internal.placement.driver.Actions;
 import io.elastickv.embedded.internal.raft.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.core.BrokenCores;
 import io.elastickv.embedded.internal.raft.core.Configuration;

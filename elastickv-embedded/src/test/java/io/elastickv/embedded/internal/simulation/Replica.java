@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.ResultCodec;
 import io.elastickv.embedded.internal.node.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.ShardRecovery;
-import io.elastickv.embedded.internal.placement.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.GroupListener;
 import io.elastickv.embedded.internal.raft.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.ProposalCallback;

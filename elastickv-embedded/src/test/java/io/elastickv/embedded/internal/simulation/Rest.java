@@ -2,10 +2,10 @@ package io.elastickv.embedded.internal.simulation;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.placement.Catalog;
-import io.elastickv.embedded.internal.placement.CatalogShard;
-import io.elastickv.embedded.internal.placement.CatalogState;
-import io.elastickv.embedded.internal.placement.Tombstone;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.Tombstone;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.simulation;
 
-import io.elastickv.embedded.internal.placement.CatalogNode;
-import io.elastickv.embedded.internal.placement.CatalogShard;
-import io.elastickv.embedded.internal.placement.CatalogState;
-import io.elastickv.embedded.internal.placement.Request;
+import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
+import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.driver.Request;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import java.util.ArrayList;

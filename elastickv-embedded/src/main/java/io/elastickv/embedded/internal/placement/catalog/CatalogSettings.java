@@ -1,0 +1,45 @@
+package io.elastickv.embedded.internal.placement.catalog;
+
+import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.placement.plan.Automation;
+
+/**
+ * What was decided for the whole cluster and can be changed while it runs.
+ *
+ * @param replicationFactor how many replicas each shard should have, if there are as many nodes
+ * @param automation how much is done without an operator
+ * @param minShards merges leave at least so many shards: those that the cluster was formed with
+ * @param version what all members understand, as {@link ClusterVersion} counts it
+ */
+public record CatalogSettings(int replicationFactor, Automation automation, int minShards, int version) {
+
+    /** Checks the numbers. */
+    public CatalogSettings {
+        if (replicationFactor < 1) {
+            throw new IllegalArgumentException("replicationFactor = " + replicationFactor + ": must be at least 1");
+        }
+        if (minShards < 1) {
+            throw new IllegalArgumentException("minShards = " + minShards + ": must be at least 1");
+        }
+        if (version < ClusterVersion.FIRST) {
+            throw new IllegalArgumentException("version = " + version + ": must be at least " + ClusterVersion.FIRST);
+        }
+    }
+
+    /** Those of a cluster that has members of the first released version, or may have. */
+    public CatalogSettings(int replicationFactor, Automation automation, int minShards) {
+        this(replicationFactor, automation, minShards, ClusterVersion.FIRST);
+    }
+
+    public CatalogSettings withReplicationFactor(int replicas) {
+        return new CatalogSettings(replicas, automation, minShards, version);
+    }
+
+    public CatalogSettings with(Automation other) {
+        return new CatalogSettings(replicationFactor, other, minShards, version);
+    }
+
+    public CatalogSettings withVersion(int later) {
+        return new CatalogSettings(replicationFactor, automation, minShards, later);
+    }
+}

@@ -1,0 +1,278 @@
+package io.elastickv.embedded.internal.placement.driver;
+
+import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.placement.catalog.CatalogEdit;
+import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
+import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
+import io.elastickv.embedded.internal.placement.catalog.CatalogSettings;
+import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.PastOperation;
+import io.elastickv.embedded.internal.placement.plan.Automation;
+import io.elastickv.embedded.internal.placement.plan.Descriptions;
+import io.elastickv.embedded.internal.placement.plan.NodeState.Lifecycle;
+import io.elastickv.embedded.internal.placement.plan.Operation;
+import io.elastickv.embedded.internal.placement.plan.ReplicaState;
+import io.elastickv.embedded.internal.placement.plan.ShardStamps;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Turns what is asked for into a change of the catalog, or says why not. */
+final class RequestHandler {
+
+    private static final int MAX_REPLICAS = 7;
+
+    private final Scene scene;
+    private final CatalogState catalog;
+    private final CatalogEdit edit;
+    private final List<String> decisions = new ArrayList<>();
+
+    RequestHandler(Scene scene, CatalogEdit edit) {
+        this.scene = scene;
+        this.catalog = scene.catalog();
+        this.edit = edit;
+    }
+
+    /** What was decided, in sentences. */
+    List<String> decisions() {
+        return decisions;
+    }
+
+    /**
+     * The operation that has begun already, or has done it, because of the same request: whoever got no answer asks again,
+     * and must neither be refused nor have it done twice.
+     *
+     * @return its number; 0 if there is none
+     */
+    long known(Request request) {
+        for (CatalogOperation running : catalog.running().values()) {
+            if (running.by().equals(CatalogOperation.OPERATOR) && isMeant(request, running.operation())) {
+                return running.id();
+            }
+        }
+        long known = 0;
+        for (PastOperation past : catalog.past()) {
+            if (past.by().equals(CatalogOperation.OPERATOR)
+                    && past.outcome() == PastOperation.Outcome.DONE
+                    && isMeant(request, past.operation())
+                    && isSo(request)) {
+                known = past.id();
+            }
+        }
+        return known;
+    }
+
+    private static boolean isMeant(Request request, Operation operation) {
+        if (request instanceof Request.Split split && operation instanceof Operation.SplitShard one) {
+            return one.shard() == split.shard()
+                    && SplitSteps.run(one).first() == split.firstSlot()
+                    && one.childLeader() == null;
+        } else if (request instanceof Request.Merge merge && operation instanceof Operation.MergeShards one) {
+            return one.shard() == merge.left() && one.right() == merge.right();
+        } else if (request instanceof Request.Move move && operation instanceof Operation.MoveReplica one) {
+            return one.shard() == move.shard()
+                    && one.from().equals(move.from())
+                    && one.to().equals(move.to());
+        } else if (request instanceof Request.Transfer transfer && operation instanceof Operation.TransferLeader one) {
+            return one.shard() == transfer.shard() && one.to().equals(transfer.to());
+        }
+        return false;
+    }
+
+    /** Whether what was done because of it is still so. */
+    private boolean isSo(Request request) {
+        if (request instanceof Request.Split split) {
+            return catalog.shards().values().stream()
+                    .anyMatch(shard -> shard.slots().first() == split.firstSlot() && shard.id() != split.shard());
+        } else if (request instanceof Request.Merge merge) {
+            return !catalog.shards().containsKey(merge.right());
+        } else if (request instanceof Request.Move move) {
+            ReplicaState moved = scene.replica(move.shard(), move.to());
+            return moved != null && moved.voter() && scene.replica(move.shard(), move.from()) == null;
+        } else if (request instanceof Request.Transfer transfer) {
+            return transfer.to().equals(scene.leaderOf(transfer.shard()));
+        }
+        return false;
+    }
+
+    /** The operation that the request asks for. */
+    Operation operation(Request request) throws RefusedException {
+        if (request instanceof Request.Split split) {
+            CatalogShard shard = shard(split.shard());
+            int last = shard.slots().last();
+            if (split.firstSlot() <= shard.slots().first() || split.firstSlot() > last) {
+                throw new RefusedException("shard " + shard.id() + " owns " + Descriptions.slots(shard.slots())
+                        + ": the first slot of the new one must be one of them, but not the first");
+            }
+            return new Operation.SplitShard(
+                    shard.id(), shard.epoch(), List.of(new SlotRange(split.firstSlot(), last)), null);
+        } else if (request instanceof Request.Merge merge) {
+            CatalogShard left = shard(merge.left());
+            for (CatalogShard right : catalog.shards().values()) {
+                boolean meant = merge.right() == CatalogOperation.NO_SHARD || merge.right() == right.id();
+                if (meant && right.slots().first() == left.slots().last() + 1) {
+                    return new Operation.MergeShards(left.id(), left.epoch(), right.id(), right.epoch());
+                }
+            }
+            if (merge.right() != CatalogOperation.NO_SHARD) {
+                throw new RefusedException("shard " + merge.right() + " does not follow shard " + left.id()
+                        + ", which owns " + Descriptions.slots(left.slots()));
+            }
+            throw new RefusedException(
+                    "no shard follows shard " + left.id() + ", which owns " + Descriptions.slots(left.slots()));
+        } else if (request instanceof Request.Add add) {
+            return new Operation.AddReplica(add.shard(), shard(add.shard()).epoch(), add.node());
+        } else if (request instanceof Request.Remove remove) {
+            return new Operation.RemoveReplica(
+                    remove.shard(), shard(remove.shard()).epoch(), remove.node());
+        } else if (request instanceof Request.Move move) {
+            return new Operation.MoveReplica(move.shard(), shard(move.shard()).epoch(), move.from(), move.to());
+        } else if (request instanceof Request.Transfer transfer) {
+            String leader = scene.leaderOf(transfer.shard());
+            if (leader == null) {
+                throw RefusedException.forNow("shard " + transfer.shard() + " has no leader just now");
+            }
+            return new Operation.TransferLeader(
+                    transfer.shard(), shard(transfer.shard()).epoch(), leader, transfer.to());
+        }
+        throw new IllegalArgumentException("no operation: " + request);
+    }
+
+    private CatalogShard shard(int id) throws RefusedException {
+        CatalogShard shard = catalog.group(id);
+        if (shard == null) {
+            throw new RefusedException("there is no shard " + id);
+        }
+        return shard;
+    }
+
+    void join(Request.Join join) throws RefusedException {
+        if (join.name().isEmpty() || join.nodeId().isEmpty() || join.host().isEmpty()) {
+            throw new RefusedException("a node that joins needs a name, an address and a data directory");
+        }
+        if (join.version() < catalog.settings().version()) {
+            throw new RefusedException(
+                    "node " + join.name() + " runs an older version of Elastickv than the cluster's nodes, and does"
+                            + " not understand what they have written: start it with the version that"
+                            + " they run");
+        }
+        for (CatalogNode member : catalog.nodes().values()) {
+            ObservedNode seen = scene.nodes().get(member.name());
+            ObservedNode.Address moved = seen == null ? null : seen.moved();
+            if (moved != null && (!moved.host().equals(member.host()) || moved.port() != member.port())) {
+                throw RefusedException.forNow("it is just being noted that node " + member.name() + " has moved");
+            }
+        }
+        CatalogNode known = catalog.nodes().get(join.name());
+        if (known != null && !known.nodeId().equals(join.nodeId())) {
+            throw new RefusedException(
+                    "a node named " + join.name() + " is a member, with another data directory: start"
+                            + " it under the address " + known.toMember().address()
+                            + " if it is that node without its data, drain that node first, or take another name");
+        }
+        for (CatalogNode other : catalog.nodes().values()) {
+            if (other.name().equals(join.name())) {
+                continue;
+            }
+            if (other.nodeId().equals(join.nodeId())) {
+                throw new RefusedException("the data directory is that of node " + other.name() + ", not of "
+                        + join.name() + ": start it under its name");
+            }
+            if (other.host().equals(join.host()) && other.port() == join.port()) {
+                throw new RefusedException("the address " + other.toMember().address() + " is that of node "
+                        + other.name() + ": drain it first, or take another one");
+            }
+        }
+        if (known == null) {
+            // After all that has ended, whatever clocks say: a release before it is not of this time.
+            long joined = Math.max(scene.now(), catalog.lastEndMillis() + 1);
+            edit.put(new CatalogNode(
+                    join.name(),
+                    join.host(),
+                    join.port(),
+                    join.nodeId(),
+                    join.zone(),
+                    joined,
+                    Lifecycle.JOINING,
+                    scene.now(),
+                    ShardStamps.NEVER));
+            decisions.add("node " + join.name() + " joins");
+        } else {
+            CatalogNode now = known.at(join.host(), join.port()).withZone(join.zone());
+            if (!now.equals(known)) {
+                edit.put(now);
+                decisions.add("node " + join.name() + " is at " + now.toMember().address()
+                        + (join.zone().isEmpty() ? "" : " in zone " + join.zone()));
+            }
+        }
+    }
+
+    void drain(Request.Drain drain) throws RefusedException {
+        if (!catalog.nodes().containsKey(drain.node()) && catalog.hasReleased(drain.node(), 0)) {
+            return; // whoever got no answer asks again
+        }
+        CatalogNode node = node(drain.node());
+        if (node.lifecycle() == Lifecycle.DRAINING) {
+            return;
+        }
+        if (catalog.settings().automation() == Automation.OFF) {
+            throw new RefusedException("automation is OFF, so nothing would empty the node: set it to REPAIRS first");
+        }
+        List<String> staying = catalog.nodes().values().stream()
+                .filter(other -> !other.name().equals(node.name()) && other.lifecycle() == Lifecycle.ACTIVE)
+                .map(CatalogNode::name)
+                .toList();
+        int others = staying.size();
+        int factor = catalog.settings().replicationFactor();
+        if (others < factor) {
+            throw new RefusedException("node " + node.name() + " cannot leave: " + others
+                    + " nodes would be left, and each shard has " + factor
+                    + " replicas. Add a node, or lower the replication factor first");
+        }
+        List<String> silent =
+                staying.stream().filter(other -> !scene.isUp(other)).toList();
+        if (others - silent.size() < factor) {
+            throw RefusedException.forNow("node " + node.name() + " cannot leave as long as "
+                    + String.join(", ", silent)
+                    + " do not answer: each shard has " + factor + " replicas, and only " + (others - silent.size())
+                    + " nodes could take them");
+        }
+        edit.put(node.with(Lifecycle.DRAINING, scene.now()));
+        decisions.add("node " + node.name() + " drains");
+    }
+
+    void stay(Request.Stay stay) throws RefusedException {
+        CatalogNode node = node(stay.node());
+        if (node.lifecycle() == Lifecycle.DRAINING) {
+            edit.put(node.with(Lifecycle.ACTIVE, scene.now()));
+            decisions.add("node " + node.name() + " stays");
+        }
+    }
+
+    private CatalogNode node(String name) throws RefusedException {
+        CatalogNode node = catalog.nodes().get(name);
+        if (node == null) {
+            throw new RefusedException("there is no node " + name + " that stores data");
+        }
+        return node;
+    }
+
+    void set(Request.SetReplicationFactor set) throws RefusedException {
+        if (set.replicas() < 1 || set.replicas() > MAX_REPLICAS) {
+            throw new RefusedException("replication factor " + set.replicas() + ": must be within 1-" + MAX_REPLICAS);
+        }
+        CatalogSettings settings = catalog.settings();
+        if (settings.replicationFactor() != set.replicas()) {
+            edit.put(settings.withReplicationFactor(set.replicas()));
+            decisions.add("the replication factor is " + set.replicas() + ", it was " + settings.replicationFactor());
+        }
+    }
+
+    void set(Request.SetAutomation set) {
+        CatalogSettings settings = catalog.settings();
+        if (settings.automation() != set.automation()) {
+            edit.put(settings.with(set.automation()));
+            decisions.add("automation is " + set.automation() + ", it was " + settings.automation());
+        }
+    }
+}

@@ -1,0 +1,193 @@
+package io.elastickv.embedded.internal.placement.load;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.shard.MeterReading;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A {@link LoadReport} as bytes: a version, then varints. Rates are in hundredths, those of slots in tenths; a slot is the
+ * distance to the one before. A slot with less than a tenth of an operation per second is left out, so a report is as long as
+ * its node is busy: 50 KB for one that has load on 10,000 slots.
+ *
+ * <p>Version 1 reads two bits of a replica's flags, and nothing behind the last replica. The other six bits say how much of the
+ * node's capacity is in use, of each replica the same: so nodes that know nothing of it read what they always did.
+ */
+public final class LoadReportCodec {
+
+    private static final int VERSION = 1;
+    private static final int LEADS = 1;
+    private static final int CAUGHT_UP = 2;
+    /** Where in the flags the use of the capacity is: 0 if unknown, otherwise 1 and how many of {@link #USE_STEPS} it is. */
+    private static final int USE_SHIFT = 2;
+
+    private static final int USE_STEPS = 62;
+
+    private static final int MAX_NAME_BYTES = 1024;
+    private static final int MAX_KEY_BYTES = 1 << 20;
+    private static final int KEYS_PER_SLOT = 3;
+    private static final double SHARES = 10_000;
+
+    private LoadReportCodec() {}
+
+    /** As bytes. */
+    public static byte[] encode(LoadReport report) {
+        return ByteWriter.encode(out -> write(report, out));
+    }
+
+    private static void write(LoadReport report, ByteWriter out) {
+        out.putByte(VERSION);
+        out.putBytes(report.node().getBytes(UTF_8));
+        out.putVarint(report.wallMillis());
+        out.putVarint(report.freeBytes());
+        out.putVarint(report.replicas().size());
+        int use = encodeUse(report.utilization()) << USE_SHIFT;
+        for (LoadReport.Replica replica : report.replicas()) {
+            out.putVarint(replica.shard());
+            out.putByte((replica.leads() ? LEADS : 0) | (replica.caughtUp() ? CAUGHT_UP : 0) | use);
+            out.putVarint(replica.term());
+            out.putVarint(replica.entries());
+            out.putVarint(replica.sizeBytes());
+            encode(replica.reading(), out);
+        }
+    }
+
+    private static int encodeUse(double use) {
+        return Double.isNaN(use) ? 0 : 1 + (int) Math.round(Math.max(0, Math.min(1, use)) * USE_STEPS);
+    }
+
+    private static double decodeUse(int use) {
+        return use == 0 ? Double.NaN : (use - 1.0) / USE_STEPS;
+    }
+
+    private static void encode(MeterReading reading, ByteWriter out) {
+        putRate(out, reading.readsPerSecond(), 100);
+        putRate(out, reading.writesPerSecond(), 100);
+        putRate(out, reading.steadyReadsPerSecond(), 100);
+        putRate(out, reading.steadyWritesPerSecond(), 100);
+        putRate(out, reading.readBytesPerSecond(), 100);
+        putRate(out, reading.writeBytesPerSecond(), 100);
+        putRate(out, reading.applyNanosPerSecond(), 100);
+        int[] slots = reading.slots();
+        int worthIt = 0;
+        for (int i = 0; i < slots.length; i++) {
+            worthIt += isWorthIt(reading, i) ? 1 : 0;
+        }
+        out.putVarint(worthIt);
+        int before = 0;
+        for (int i = 0; i < slots.length; i++) {
+            if (isWorthIt(reading, i)) {
+                out.putVarint(slots[i] - before);
+                before = slots[i];
+                putRate(out, reading.slotReads()[i], 10);
+                putRate(out, reading.slotWrites()[i], 10);
+            }
+        }
+        List<MeterReading.Key> keys = worthTelling(reading.hotKeys());
+        out.putVarint(keys.size());
+        for (MeterReading.Key key : keys) {
+            out.putVarint(key.slot());
+            putRate(out, key.shareOfSlot(), SHARES);
+            out.putBytes(key.key());
+        }
+    }
+
+    private static boolean isWorthIt(MeterReading reading, int i) {
+        return reading.slotReads()[i] >= 0.05 || reading.slotWrites()[i] >= 0.05;
+    }
+
+    /** The hottest ones of each slot; they come ordered. */
+    private static List<MeterReading.Key> worthTelling(List<MeterReading.Key> keys) {
+        List<MeterReading.Key> told = new ArrayList<>();
+        int slot = -1;
+        int ofSlot = 0;
+        for (MeterReading.Key key : keys) {
+            ofSlot = key.slot() == slot ? ofSlot + 1 : 1;
+            slot = key.slot();
+            if (ofSlot <= KEYS_PER_SLOT) {
+                told.add(key);
+            }
+        }
+        return told;
+    }
+
+    /**
+     * Reads what {@link #encode} gave.
+     *
+     * @throws IllegalArgumentException if it is damaged or of another version
+     */
+    public static LoadReport decode(byte[] bytes) {
+        return ByteReader.decode("a load report", bytes, in -> read(in.expectVersion(VERSION)));
+    }
+
+    private static LoadReport read(ByteReader in) {
+        String node = new String(in.getBytes(MAX_NAME_BYTES), UTF_8);
+        long wallMillis = in.getNonNegative();
+        long freeBytes = in.getNonNegative();
+        int count = in.getCount(12);
+        List<LoadReport.Replica> replicas = new ArrayList<>(count);
+        int use = 0;
+        for (int i = 0; i < count; i++) {
+            int shard = in.getVarint(Integer.MAX_VALUE);
+            int flags = in.getByte();
+            use = flags >> USE_SHIFT;
+            replicas.add(new LoadReport.Replica(
+                    shard,
+                    in.getNonNegative(),
+                    (flags & LEADS) != 0,
+                    (flags & CAUGHT_UP) != 0,
+                    in.getNonNegative(),
+                    in.getNonNegative(),
+                    decodeReading(in)));
+        }
+
+        return new LoadReport(node, wallMillis, freeBytes, decodeUse(use), replicas);
+    }
+
+    private static MeterReading decodeReading(ByteReader in) {
+        double[] totals = new double[7];
+        for (int i = 0; i < totals.length; i++) {
+            totals[i] = getRate(in, 100);
+        }
+        int count = in.getCount(3);
+        int[] slots = new int[count];
+        double[] reads = new double[count];
+        double[] writes = new double[count];
+        int slot = 0;
+        for (int i = 0; i < count; i++) {
+            int step = in.getVarint(KeySlot.COUNT - 1);
+            if (step == 0 && i > 0) {
+                throw new IllegalArgumentException("slot " + slot + " comes twice");
+            }
+            slot += step;
+            slots[i] = slot;
+            reads[i] = getRate(in, 10);
+            writes[i] = getRate(in, 10);
+        }
+        if (slot >= KeySlot.COUNT) {
+            throw new IllegalArgumentException("slot " + slot);
+        }
+        int keyCount = in.getCount(3);
+        List<MeterReading.Key> keys = new ArrayList<>(keyCount);
+        for (int i = 0; i < keyCount; i++) {
+            int keySlot = in.getVarint(KeySlot.COUNT - 1);
+            double share = getRate(in, SHARES);
+            keys.add(new MeterReading.Key(keySlot, in.getBytes(MAX_KEY_BYTES), share));
+        }
+        return new MeterReading(
+                totals[0], totals[1], totals[2], totals[3], totals[4], totals[5], totals[6], slots, reads, writes,
+                keys);
+    }
+
+    private static void putRate(ByteWriter out, double value, double scale) {
+        out.putVarint(Math.max(0, Math.round(value * scale)));
+    }
+
+    private static double getRate(ByteReader in, double scale) {
+        return in.getNonNegative() / scale;
+    }
+}

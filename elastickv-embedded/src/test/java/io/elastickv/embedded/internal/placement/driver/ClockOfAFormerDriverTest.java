@@ -1,0 +1,109 @@
+package io.elastickv.embedded.internal.placement.driver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.NodeProvisioner;
+import io.elastickv.api.ScalingPolicy;
+import io.elastickv.embedded.internal.placement.catalog.CatalogException;
+import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
+import io.elastickv.embedded.internal.placement.catalog.Phase;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The catalog was last written by a driver on a machine whose clock was wrong. */
+class ClockOfAFormerDriverTest {
+
+    private static final long HOUR = 3_600_000;
+    private static final int ROUNDS_A_MINUTE = (int) (60_000 / DriverRig.TICK_MILLIS);
+
+    private static boolean takesBack(DriverRig rig) {
+        return rig.state().running().values().stream()
+                .anyMatch(operation -> operation.at().phase() == Phase.TAKE_BACK);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-10 * HOUR, -60_000, 0, 60_000, 10 * HOUR})
+    void aDeadReplicaIsReplacedWhateverItsClockSaid(long errorMillis) {
+        DriverRig rig = DriverRig.of(5, 4);
+        rig.succeed(errorMillis);
+        rig.round();
+        rig.request(new Request.Move(0, "n1", "n4"));
+        rig.round();
+        rig.world.kill("n4");
+        for (int i = 0; i < ROUNDS_A_MINUTE && !takesBack(rig); i++) {
+            rig.round();
+        }
+        assertThat(takesBack(rig)).isTrue();
+
+        rig.succeed(0);
+        rig.world.revive("n4");
+        rig.world.kill("n3");
+        rig.rounds(6 * ROUNDS_A_MINUTE);
+
+        assertThat(rig.world.groups.get(0).replicas.keySet())
+                .as("it is replaced after five minutes: %s", rig.state().running())
+                .hasSize(3)
+                .doesNotContain("n3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-10 * HOUR, 0, 10 * HOUR})
+    void theApplicationIsToldOfAReleaseOnceWhateverItsClockSaid(long errorMillis) throws Exception {
+        DriverRig rig = DriverRig.of(4, 4);
+        rig.succeed(errorMillis);
+        rig.round();
+        rig.request(new Request.Drain("n4"));
+        rig.settle(4 * ROUNDS_A_MINUTE, 8);
+        assertThat(rig.state().nodes()).doesNotContainKey("n4");
+
+        // It died before it told the application.
+        rig.succeed(0);
+        rig.round();
+        assertThat(told(rig)).containsExactly("n4");
+        // Whoever begins to drive much later leaves it at that.
+        rig.rounds(11 * ROUNDS_A_MINUTE);
+        assertThat(told(rig)).isEmpty();
+    }
+
+    private static List<String> told(DriverRig rig) throws CatalogException {
+        List<String> released = new ArrayList<>();
+        NodeProvisioner provisioner = new NodeProvisioner() {
+            @Override
+            public void addNodes(int count, String reason) {
+                throw new AssertionError(reason);
+            }
+
+            @Override
+            public void nodeReleased(String node) {
+                released.add(node);
+            }
+        };
+        new ScalingRunner(ScalingPolicy.of(1_000, 1, 8), provisioner, Runnable::run, 300_000)
+                .look(
+                        rig.state(),
+                        rig::hasJustEnded,
+                        rig.world.nodes(),
+                        Map.of(),
+                        node -> {
+                            throw new AssertionError(node);
+                        },
+                        rig.clock(rig.driver));
+        return released;
+    }
+
+    @Test
+    void aHalfDoneOperationIsNotGivenUpForWhatAnotherClockSays() {
+        DriverRig rig = DriverRig.of(5, 4);
+        rig.succeed(-10 * HOUR);
+        rig.round();
+        rig.request(new Request.Merge(1));
+        CatalogOperation merge = rig.state().running().values().iterator().next();
+        Tenure tenure = new Tenure(rig.state(), rig.world.now);
+        assertThat(tenure.seenSince(merge)).isEqualTo(rig.world.now);
+        assertThat(tenure.read(merge.at().sinceMillis())).isEqualTo(rig.world.now);
+    }
+}

@@ -1,0 +1,679 @@
+package io.elastickv.embedded.internal.placement.driver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
+import io.elastickv.embedded.internal.placement.catalog.CatalogException;
+import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
+import io.elastickv.embedded.internal.placement.catalog.CatalogSettings;
+import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.CatalogStore;
+import io.elastickv.embedded.internal.placement.catalog.PastOperation;
+import io.elastickv.embedded.internal.placement.catalog.PastOperation.Outcome;
+import io.elastickv.embedded.internal.placement.catalog.Phase;
+import io.elastickv.embedded.internal.placement.catalog.Tombstone;
+import io.elastickv.embedded.internal.placement.plan.Automation;
+import io.elastickv.embedded.internal.placement.plan.NodeState;
+import io.elastickv.embedded.internal.placement.plan.Operation;
+import io.elastickv.embedded.internal.placement.plan.RelievedKey;
+import io.elastickv.embedded.internal.placement.plan.ShardStamps;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class PlacementDriverTest {
+
+    private static DriverRig quiet(int nodes, int shards) {
+        DriverRig rig = DriverRig.of(nodes, shards);
+        rig.round();
+        rig.request(new Request.SetAutomation(Automation.OFF));
+        return rig;
+    }
+
+    private static PastOperation last(DriverRig rig) {
+        return rig.state().past().get(rig.state().past().size() - 1);
+    }
+
+    @Test
+    void anEmptyCatalogBeginsWithTheFormation() {
+        DriverRig rig = DriverRig.of(3, 8);
+        rig.round();
+
+        assertThat(rig.state().revision()).isEqualTo(1);
+        assertThat(rig.state().shards()).hasSize(8);
+        rig.rounds(20);
+        assertThat(rig.state().revision()).as("nothing is to be done").isEqualTo(1);
+    }
+
+    @Test
+    void aMovedReplicaIsAddedBeforeTheOldOneGoesAndTakesTheLeadershipAlong() {
+        DriverRig rig = quiet(4, 4);
+        assertThat(rig.world.groups.get(0).leader).isEqualTo("n1");
+        long id = rig.request(new Request.Move(0, "n1", "n4"));
+        rig.settle(100, 2);
+
+        assertThat(last(rig).id()).isEqualTo(id);
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        assertThat(rig.world.groups.get(0).replicas.keySet()).containsExactly("n2", "n3", "n4");
+        assertThat(rig.world.groups.get(0).leader).isEqualTo("n4");
+        assertThat(rig.state().shards().get(0).preferredLeader()).isEqualTo("n4");
+        assertThat(rig.state().shards().get(0).stamps().movedMillis()).isGreaterThan(0);
+        rig.settleAndCheck();
+    }
+
+    @Test
+    void aMoveToANodeThatFailsIsTakenBack() {
+        DriverRig rig = quiet(4, 4);
+        rig.request(new Request.Move(0, "n1", "n4"));
+        rig.round();
+        rig.world.kill("n4");
+        rig.settle(400, 2);
+
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.UNDONE);
+        assertThat(last(rig).why()).contains("no progress for 30 s").contains("n4 does not answer");
+        assertThat(rig.state().nodes().get("n4").refusedMillis()).isGreaterThan(0);
+        assertThat(rig.state().shards().get(0).stamps().failedMillis()).isGreaterThan(0);
+        assertThat(rig.world.groups.get(0).replicas.keySet()).containsExactly("n1", "n2", "n3");
+        rig.world.revive("n4");
+        rig.settleAndCheck();
+    }
+
+    @Test
+    void anotherReplicaTakesTheLeadershipIfTheNewOneHasGoneAgain() {
+        DriverRig rig = quiet(4, 4);
+        long move = rig.request(new Request.Move(0, "n1", "n4"));
+        rig.world.fates = () -> rig.state().running().get(move).at().phase() == Phase.REMOVE && rig.world.isUp("n4")
+                ? FakeWorld.Fate.LOST
+                : FakeWorld.Fate.DONE;
+        rig.rounds(20);
+        assertThat(rig.state().running().get(move).at().phase()).isEqualTo(Phase.REMOVE);
+        rig.world.kill("n4");
+        rig.settle(100, 2);
+
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        assertThat(rig.world.groups.get(0).leader).isIn("n2", "n3");
+        assertThat(rig.state().shards().get(0).preferredLeader()).isEqualTo(rig.world.groups.get(0).leader);
+        rig.world.revive("n4");
+        rig.settleAndCheck();
+    }
+
+    @Test
+    void anotherReplicaTakesTheLeadershipIfTheNewOneNeverDoes() {
+        DriverRig rig = quiet(4, 4);
+        rig.world.neverLeads = "n4";
+        rig.request(new Request.Move(0, "n1", "n4"));
+        rig.rounds(4 * 25);
+        assertThat(rig.world.groups.get(0).leader).isEqualTo("n1");
+        rig.settle(4 * 20, 2);
+
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        assertThat(rig.world.groups.get(0).leader).isIn("n2", "n3");
+        assertThat(rig.world.groups.get(0).replicas.keySet()).containsExactly("n2", "n3", "n4");
+    }
+
+    @Test
+    void aSplitMakesAShardAndHandsItOver() {
+        DriverRig rig = quiet(3, 4);
+        long id = rig.request(new Request.Split(1, 5000));
+        rig.settle(100, 2);
+
+        assertThat(last(rig).id()).isEqualTo(id);
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        CatalogShard child = rig.state().shards().get(4);
+        assertThat(child.slots()).isEqualTo(new SlotRange(5000, 8191));
+        assertThat(child.epoch()).isEqualTo(2);
+        assertThat(rig.state().shards().get(1).slots()).isEqualTo(new SlotRange(4096, 4999));
+        assertThat(rig.state().shards().get(1).epoch()).isEqualTo(2);
+        assertThat(child.stamps().splitMillis()).isGreaterThan(0);
+        assertThat(rig.state().nextShard()).isEqualTo(5);
+        rig.settleAndCheck();
+    }
+
+    @Test
+    void aWindowTakesTwoSplitsAndIsHandedOver() {
+        for (SlotRange window :
+                List.of(new SlotRange(5000, 5000), new SlotRange(4096, 5000), new SlotRange(6000, 8191))) {
+            DriverRig rig = quiet(3, 4);
+            Bytes key = Bytes.utf8("k");
+            DriverScenario.begin(rig, new Operation.RelieveKey(1, 1, window.first(), key));
+            rig.settle(100, 2);
+            DriverScenario.begin(rig, new Operation.SplitShard(1, 1, List.of(window), "n1"));
+            rig.settle(100, 2);
+
+            assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+            CatalogShard hot = rig.state().shards().values().stream()
+                    .filter(shard -> shard.slots().equals(window))
+                    .findFirst()
+                    .orElseThrow();
+            assertThat(rig.world.groups.get(hot.id()).leader).isEqualTo("n1");
+            assertThat(hot.preferredLeader()).isEqualTo("n1");
+            assertThat(hot.relieved()).containsExactly(new RelievedKey(window.first(), key));
+            rig.settleAndCheck();
+        }
+    }
+
+    @Test
+    void aMergeMovesPieceByPiece() {
+        DriverRig rig = quiet(4, 4);
+        long id = rig.request(new Request.Merge(1));
+        rig.settle(200, 2);
+
+        assertThat(last(rig).id()).isEqualTo(id);
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        assertThat(rig.state().shards().keySet()).containsExactly(0, 1, 3);
+        assertThat(rig.state().shards().get(1).slots()).isEqualTo(new SlotRange(4096, 12287));
+        assertThat(rig.state().shards().get(1).epoch()).as("two pieces").isEqualTo(3);
+        assertThat(rig.state().shards().get(1).stamps().mergedMillis()).isGreaterThan(0);
+        assertThat(rig.world.groups).doesNotContainKey(2);
+        rig.settleAndCheck();
+    }
+
+    /** The answer to a request is lost, so it is asked again: at once, and when all is done. */
+    @Test
+    void whatIsAskedForAgainIsDoneOnce() {
+        for (Request request : List.of(
+                new Request.Split(1, 5000),
+                new Request.Merge(1, 2),
+                new Request.Move(0, "n1", "n4"),
+                new Request.Transfer(0, "n2"))) {
+            DriverRig rig = quiet(4, 4);
+            long id = rig.request(request);
+            assertThat(rig.request(request)).as("%s", request).isEqualTo(id);
+            rig.settle(200, 2);
+            assertThat(last(rig).outcome()).as("%s", request).isEqualTo(Outcome.DONE);
+            assertThat(rig.request(request)).as("%s", request).isEqualTo(id);
+            rig.settle(200, 2);
+            assertThat(rig.state().past()).as("%s", request).hasSize(1);
+            rig.settleAndCheck();
+        }
+    }
+
+    @Test
+    void aMergeWithAnotherShardThanTheOneMeantIsRefused() {
+        DriverRig rig = quiet(4, 4);
+        assertThat(rig.refused(new Request.Merge(1, 3))).contains("shard 3 does not follow shard 1");
+    }
+
+    @Test
+    void aReplicaThatIsNotSeenYetGoesWithItsMergedShard() {
+        DriverRig rig = quiet(4, 4);
+        rig.rounds(2);
+        rig.world.outOfSight.add(2);
+        FakeWorld.Group right = rig.world.groups.get(2);
+        assertThat(right.replicas.keySet()).containsExactly("n1", "n3", "n4");
+        right.replicas.remove("n1");
+        right.replicas.put("n2", new FakeWorld.Replica(true));
+        right.leader = "n3";
+        rig.request(new Request.Merge(1));
+        rig.settle(200, 2);
+
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        assertThat(rig.world.groups).doesNotContainKey(2);
+        rig.settleAndCheck();
+    }
+
+    @Test
+    void whatANodeHasLeftOfAMergedShardGoesWhenTheNodeIsBack() {
+        DriverRig rig = quiet(4, 4);
+        rig.world.kill("n4");
+        rig.request(new Request.Merge(1));
+        rig.settle(400, 2);
+
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        assertThat(rig.state().tombstones())
+                .containsEntry(
+                        2, new Tombstone(2, rig.state().tombstones().get(2).nodes()));
+        assertThat(rig.world.groups.get(2).replicas.keySet()).containsExactly("n4");
+        rig.world.revive("n4");
+        rig.rounds(60);
+        assertThat(rig.state().tombstones()).isEmpty();
+        rig.settleAndCheck();
+    }
+
+    /** A broken connection may deliver what was asked for when nobody waits for it any more. */
+    @Test
+    void whatWasGivenUpDoesNotHappenLater() {
+        for (Request request : List.of(new Request.Split(2, 9000), new Request.Merge(1))) {
+            DriverRig rig = quiet(3, 4);
+            int[] asked = {0};
+            rig.world.fates = () -> {
+                boolean changesOwners = rig.state().running().values().stream()
+                        .anyMatch(one ->
+                                one.at().phase() == Phase.SPLIT || one.at().phase() == Phase.GIVE);
+                if (!changesOwners) {
+                    return FakeWorld.Fate.DONE;
+                }
+                return asked[0]++ == 0 ? FakeWorld.Fate.LATE : FakeWorld.Fate.LOST;
+            };
+            long operation = rig.request(request);
+            rig.rounds(3);
+            assertThat(rig.world.isSettled()).isFalse();
+            rig.world.fates = () -> FakeWorld.Fate.DONE;
+            rig.request(new Request.Abandon(operation));
+            assertThat(last(rig).outcome()).isEqualTo(Outcome.UNDONE);
+            assertThat(rig.world.isSettled()).isFalse();
+
+            rig.settle(1_000, 2);
+            rig.check();
+            assertThat(rig.state().shards()).hasSize(4);
+        }
+    }
+
+    @Test
+    void aDeadNodeIsReplacedAfterTheGracePeriodAndLeaves() {
+        DriverRig rig = DriverRig.of(5, 8);
+        rig.rounds(4);
+        rig.world.kill("n5");
+        rig.rounds(4 * 290);
+        assertThat(rig.begun)
+                .filteredOn(operation -> !(operation.operation() instanceof Operation.TransferLeader))
+                .isEmpty();
+        rig.rounds(4 * 60);
+
+        assertThat(rig.state().nodes().keySet()).containsExactly("n1", "n2", "n3", "n4");
+        assertThat(rig.decided).anyMatch(what -> what.startsWith("node n5 is gone"));
+        assertThat(rig.ended)
+                .filteredOn(past -> past.operation() instanceof Operation.ReplaceDeadReplica)
+                .isNotEmpty()
+                .allMatch(past -> past.outcome() == Outcome.DONE && past.by().equals("REPLICATION"));
+        rig.settleAndCheck();
+    }
+
+    @Test
+    void aNodeJoinsAndGetsReplicas() {
+        DriverRig rig = DriverRig.of(3, 8);
+        rig.round();
+        rig.request(new Request.Join("n4", "10.0.0.4", 7804, "d4", "z", ClusterVersion.CURRENT));
+        assertThat(rig.state().nodes().get("n4").lifecycle()).isEqualTo(NodeState.Lifecycle.JOINING);
+        rig.rounds(8);
+        assertThat(rig.state().nodes().get("n4").lifecycle()).isEqualTo(NodeState.Lifecycle.JOINING);
+        rig.world.addNode("n4");
+        rig.settle(2000, 60);
+
+        CatalogNode node = rig.state().nodes().get("n4");
+        assertThat(node.lifecycle()).isEqualTo(NodeState.Lifecycle.ACTIVE);
+        assertThat(node.joinedMillis()).isGreaterThan(0);
+        assertThat(rig.decided).contains("node n4 joins", "node n4 has joined");
+        assertThat(rig.world.groups.values())
+                .filteredOn(group -> group.replicas.containsKey("n4"))
+                .hasSizeGreaterThanOrEqualTo(4);
+        rig.check();
+    }
+
+    @Test
+    void aNodeDrainsAndIsReleased() {
+        DriverRig rig = DriverRig.of(5, 8);
+        rig.round();
+        rig.request(new Request.Drain("n1"));
+        rig.settle(4000, 60);
+
+        assertThat(rig.state().nodes().keySet()).containsExactly("n2", "n3", "n4", "n5");
+        assertThat(rig.world.groups.values()).noneMatch(group -> group.replicas.containsKey("n1"));
+        List<PastOperation> past = rig.state().past();
+        int release = -1;
+        int lastTransfer = -1;
+        int firstMove = Integer.MAX_VALUE;
+        for (int i = 0; i < past.size(); i++) {
+            Operation operation = past.get(i).operation();
+            if (operation instanceof Operation.ReleaseNode) {
+                release = i;
+            } else if (operation instanceof Operation.TransferLeader transfer
+                    && transfer.from().equals("n1")
+                    && transfer.shard() != Catalog.GROUP) {
+                lastTransfer = i;
+            } else if (operation instanceof Operation.MoveReplica move && move.shard() != Catalog.GROUP) {
+                firstMove = Math.min(firstMove, i);
+            }
+        }
+        assertThat(lastTransfer).isBetween(0, firstMove);
+        assertThat(release).isGreaterThan(firstMove);
+        rig.check();
+    }
+
+    @Test
+    void theCatalogsOwnGroupFollowsTheNodes() {
+        DriverRig rig = DriverRig.of(3, 4);
+        rig.round();
+        for (int i = 4; i <= 6; i++) {
+            rig.world.addNode("n" + i);
+            rig.request(new Request.Join("n" + i, "10.0.0." + i, 7800 + i, "d" + i, "", ClusterVersion.CURRENT));
+        }
+        rig.settle(4000, 60);
+
+        assertThat(rig.world.groups.get(Catalog.GROUP).replicas).hasSize(5);
+        rig.check();
+        String leader = rig.world.groups.get(Catalog.GROUP).leader;
+        rig.request(new Request.Drain(leader));
+        rig.settle(4000, 60);
+        assertThat(rig.world.groups.get(Catalog.GROUP).replicas).hasSize(5).doesNotContainKey(leader);
+        rig.check();
+    }
+
+    @Test
+    void theReplicationFactorIsFollowed() {
+        DriverRig rig = DriverRig.of(5, 8);
+        rig.round();
+        for (int factor : new int[] {5, 1, 3}) {
+            rig.request(new Request.SetReplicationFactor(factor));
+            rig.settle(4000, 60);
+            rig.check();
+        }
+        assertThat(rig.decided).contains("the replication factor is 5, it was 3");
+    }
+
+    @Test
+    void theVersionIsRaisedOnceAllMembersRunIt() throws CatalogException {
+        DriverRig rig = quiet(3, 4);
+        rig.world.kill("n2");
+        rig.driver.raiseVersion(rig.world.now);
+        assertThat(rig.state().settings().version()).isEqualTo(ClusterVersion.FIRST);
+        rig.request(new Request.Join("old", "10.0.0.8", 7808, "d8", "", ClusterVersion.FIRST));
+        assertThat(rig.state().nodes()).containsKey("old");
+
+        rig.world.revive("n2");
+        rig.world.revive("old");
+        rig.driver.raiseVersion(rig.world.now);
+
+        assertThat(rig.state().settings().version()).isEqualTo(ClusterVersion.CURRENT);
+        assertThat(rig.refused(new Request.Join("older", "10.0.0.9", 7809, "d9", "", ClusterVersion.FIRST)))
+                .contains("older version of Elastickv")
+                .contains("start it with the version that they run");
+        rig.request(new Request.SetReplicationFactor(1));
+        rig.request(new Request.SetAutomation(Automation.OFF));
+        assertThat(rig.state().settings().version()).isEqualTo(ClusterVersion.CURRENT);
+    }
+
+    @Test
+    void whatContradictsTheCatalogIsRefusedAndSaysWhy() {
+        DriverRig rig = quiet(3, 4);
+        String d2 = rig.state().nodes().get("n2").nodeId();
+
+        assertThat(rig.refused(new Request.Join("n2", "10.0.0.2", 7802, "other", "", ClusterVersion.CURRENT)))
+                .contains("a node named n2 is a member")
+                .contains("10.0.0.2:7802");
+        assertThat(rig.refused(new Request.Join("n9", "10.0.0.2", 7802, "d9", "", ClusterVersion.CURRENT)))
+                .contains("that of node n2");
+        assertThat(rig.refused(new Request.Join("n9", "10.0.0.9", 7802, d2, "", ClusterVersion.CURRENT)))
+                .contains("that of node n2");
+        assertThat(rig.refused(new Request.Split(9, 1))).contains("no shard 9");
+        assertThat(rig.refused(new Request.Split(1, 4096)))
+                .contains("4096-8191")
+                .contains("not the first");
+        assertThat(rig.refused(new Request.Merge(3))).contains("no shard follows shard 3");
+        assertThat(rig.refused(new Request.Move(0, "n1", "n2"))).contains("has a replica on n2 already");
+        assertThat(rig.refused(new Request.Move(0, "n9", "n2"))).contains("no replica on n9");
+        assertThat(rig.refused(new Request.Add(0, "n9"))).contains("no node n9");
+        assertThat(rig.refused(new Request.Transfer(0, "n9"))).contains("n9");
+        assertThat(rig.refused(new Request.SetReplicationFactor(8))).contains("1-7");
+        assertThat(rig.refused(new Request.Drain("n9"))).contains("no node n9");
+        assertThat(rig.refused(new Request.Drain("n1"))).contains("automation is OFF");
+        rig.request(new Request.SetAutomation(Automation.REPAIRS));
+        assertThat(rig.refused(new Request.Drain("n1")))
+                .contains("2 nodes would be left")
+                .contains("3 replicas");
+        assertThat(rig.refused(new Request.Abandon(77))).contains("no operation 77");
+        rig.request(new Request.Split(1, 5000));
+        assertThat(rig.refused(new Request.Merge(1))).contains("busy").contains("operation 1");
+        assertThat(rig.refused(new Request.Merge(0))).contains("busy");
+    }
+
+    /** Whoever leads the catalog next may have a clock that is behind. */
+    @Test
+    void whetherANodeHasLeftDoesNotDependOnTheClocksOfDrivers() {
+        DriverRig rig = DriverRig.of(3, 4);
+        rig.round();
+        rig.world.addNode("n4");
+        for (int i = 0; i < 2; i++) {
+            rig.request(new Request.Join("n4", "10.0.0.4", 7804, "d4", "", ClusterVersion.CURRENT));
+            long joined = rig.state().nodes().get("n4").joinedMillis();
+            assertThat(rig.state().hasReleased("n4", joined)).isFalse();
+            rig.settle(4000, 60);
+            rig.world.now -= 3_600_000;
+            rig.driver = rig.newDriver();
+            rig.request(new Request.Drain("n4"));
+            rig.settle(4000, 60);
+            assertThat(rig.state().nodes()).doesNotContainKey("n4");
+            assertThat(rig.state().hasReleased("n4", joined)).isTrue();
+        }
+    }
+
+    @Test
+    void aMemberThatAsksAgainSaysWhereItIs() {
+        DriverRig rig = quiet(3, 4);
+        String d2 = rig.state().nodes().get("n2").nodeId();
+        long before = rig.state().revision();
+        rig.request(new Request.Join("n2", "10.0.0.2", 7802, d2, "", ClusterVersion.CURRENT));
+        assertThat(rig.state().revision()).isEqualTo(before);
+        rig.request(new Request.Join("n2", "10.0.0.22", 7802, d2, "z", ClusterVersion.CURRENT));
+        assertThat(rig.state().nodes().get("n2").host()).isEqualTo("10.0.0.22");
+        assertThat(rig.state().nodes().get("n2").zone()).isEqualTo("z");
+    }
+
+    @Test
+    void anOperationIsAbandonedIfItCanBeUndone() {
+        DriverRig rig = quiet(4, 4);
+        long move = rig.request(new Request.Move(0, "n1", "n4"));
+        rig.round();
+        rig.request(new Request.Abandon(move));
+        rig.settle(100, 2);
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.UNDONE);
+        assertThat(last(rig).why()).contains("an operator has abandoned it");
+        assertThat(rig.world.groups.get(0).replicas.keySet()).containsExactly("n1", "n2", "n3");
+
+        long merge = rig.request(new Request.Merge(1));
+        rig.request(new Request.Abandon(merge));
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.UNDONE);
+        rig.settleAndCheck();
+    }
+
+    @Test
+    void aDriverThatIsBehindDoesNotDeleteWhatItsSuccessorHasGiven() {
+        DriverRig rig = quiet(4, 4);
+        long merge = rig.request(new Request.Merge(1));
+        assertThat(rig.state().running().get(merge).at().phase()).isEqualTo(Phase.MEASURE);
+        rig.world.fates = () -> rig.state().running().get(merge).at().phase() == Phase.ABSORB
+                ? FakeWorld.Fate.LOST
+                : FakeWorld.Fate.DONE;
+        PlacementDriver behind = rig.newDriver(new CatalogStore() {
+            @Override
+            public CatalogState load(CatalogState known) {
+                CatalogState before = rig.store.load(known);
+                rig.rounds(4); // the successor takes over, and gives
+                rig.world.fates = () -> FakeWorld.Fate.DONE;
+                return before;
+            }
+
+            @Override
+            public CatalogState commit(CatalogState known, CatalogDelta delta) throws CatalogException {
+                return rig.store.commit(known, delta);
+            }
+        });
+        assertThatThrownBy(() -> behind.round(rig.world.now)).isInstanceOf(CatalogException.class);
+        assertThat(rig.state().running().get(merge).at().phase()).isEqualTo(Phase.ABSORB);
+        assertThat(rig.world.groups.get(2).given).isNotNull();
+
+        rig.settle(200, 2);
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        rig.settleAndCheck();
+    }
+
+    @Test
+    void aMergeThatHasGivenGoesOnlyForward() {
+        DriverRig rig = quiet(6, 6);
+        rig.settle(10, 1);
+        long merge = rig.request(new Request.Merge(1));
+        // Its replicas are on n2, n3 and n4; those of the right one on n3, n4 and n5.
+        rig.world.fates = () -> rig.state().running().get(merge) != null
+                        && rig.state().running().get(merge).at().phase() == Phase.ABSORB
+                ? FakeWorld.Fate.LOST
+                : FakeWorld.Fate.DONE;
+        rig.rounds(300);
+        assertThat(rig.refused(new Request.Abandon(merge)))
+                .contains("only go forward")
+                .contains("ABSORB");
+        assertThat(rig.state().running().get(merge).at().note()).startsWith("no progress for 30 s");
+        rig.world.fates = () -> FakeWorld.Fate.DONE;
+        rig.settle(200, 2);
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        rig.settleAndCheck();
+    }
+
+    /** The next merge might never come, and nobody else looks for what was left. */
+    @Test
+    void aMergeThatHasTakenInGoesOnUntilThatIsDeletedWhereItWas() {
+        DriverRig rig = quiet(6, 6);
+        rig.settle(10, 1);
+        rig.world.pieceSlots = 100; // several pieces: after each but the last there is something to be deleted
+        long merge = rig.request(new Request.Merge(1));
+        rig.world.fates = () -> rig.state().running().get(merge) != null
+                        && rig.state().running().get(merge).at().phase() == Phase.DROP
+                ? FakeWorld.Fate.LOST
+                : FakeWorld.Fate.DONE;
+        rig.rounds(300);
+        assertThat(rig.refused(new Request.Abandon(merge)))
+                .contains("only go forward")
+                .contains("DROP");
+        rig.world.fates = () -> FakeWorld.Fate.DONE;
+        rig.settle(400, 2);
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        rig.settleAndCheck();
+    }
+
+    /** A merge of several pieces that nobody answers any more after the first one. */
+    private static long halfDoneMerge(DriverRig rig) {
+        rig.settle(10, 1);
+        rig.world.pieceSlots = 1000; // of 2731
+        int whole = rig.state().shards().get(1).slots().size();
+        long merge = rig.request(new Request.Merge(1));
+        rig.world.fates = () -> rig.state().running().get(merge) != null
+                        && rig.state().running().get(merge).at().phase() == Phase.MEASURE
+                        && rig.state().shards().get(1).slots().size() > whole
+                ? FakeWorld.Fate.LOST
+                : FakeWorld.Fate.DONE;
+        return merge;
+    }
+
+    /** Two of three replicas that are just being started again are no reason to leave it there. */
+    @Test
+    void aMergeThatIsHalfDoneWaitsForNodesThatMayComeBack() {
+        DriverRig rig = quiet(6, 6);
+        long merge = halfDoneMerge(rig);
+        rig.rounds(4 * 100);
+        assertThat(rig.state().running().get(merge).at().note()).startsWith("no progress for 30 s");
+        rig.world.fates = () -> FakeWorld.Fate.DONE;
+
+        rig.settle(400, 2);
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        assertThat(rig.state().shards()).doesNotContainKey(2);
+        rig.settleAndCheck();
+    }
+
+    /** Others may need its shards, also if drivers come and go meanwhile. */
+    @Test
+    void aMergeThatIsHalfDoneEndsAfterAWhileAndIsFinishedWhenItIsAskedForAgain() {
+        DriverRig rig = quiet(6, 6);
+        int whole = rig.state().shards().get(1).slots().size();
+        long merge = halfDoneMerge(rig);
+        rig.rounds(4 * 60);
+        rig.driver.forget();
+        rig.settle(4 * 62, 2);
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.FAILED);
+        assertThat(last(rig).why()).startsWith("some slots are merged, the others stay: no progress for 30 s");
+        assertThat(rig.state().shards()).containsKey(2);
+        assertThat(rig.state().shards().get(1).slots().size()).isEqualTo(whole + 1000);
+        rig.world.fates = () -> FakeWorld.Fate.DONE;
+
+        assertThat(rig.request(new Request.Merge(1))).isNotEqualTo(merge);
+        rig.settle(400, 2);
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        assertThat(rig.state().shards()).doesNotContainKey(2);
+        rig.settleAndCheck();
+    }
+
+    @Test
+    void withAutomationOffNothingBeginsAndThePlanSaysWhatWould() throws Exception {
+        DriverRig rig = quiet(4, 4);
+        rig.world.kill("n1");
+        rig.rounds(4 * 310);
+        assertThat(rig.begun).isEmpty();
+        DryRun plan = rig.driver.plan(rig.world.now);
+        assertThat(plan.shards().operations()).isEmpty();
+        assertThat(plan.describe()).contains("automation is OFF").contains("n1 has been down");
+        assertThat(rig.state().nodes()).hasSize(4);
+        rig.request(new Request.SetAutomation(Automation.REPAIRS));
+        rig.settle(2000, 60);
+        assertThat(rig.state().nodes()).hasSize(3);
+        rig.check();
+    }
+
+    @Test
+    void thePlanSaysWhyAnEmptyNodeMayNotGo() throws Exception {
+        DriverRig rig = DriverRig.of(7, 1);
+        rig.round();
+        rig.world.kill("n1");
+        rig.world.kill("n2");
+        rig.rounds(8);
+        rig.request(new Request.Drain("n7"));
+        rig.rounds(8);
+        DryRun plan = rig.driver.plan(rig.world.now);
+        assertThat(plan.shards().operations()).isEmpty();
+        assertThat(plan.describe()).contains("node n7 is not empty: nothing certain is known of the replicas of");
+        assertThat(rig.state().nodes()).containsKey("n7");
+    }
+
+    @Test
+    void aReliefIsWrittenDownAndEnds() {
+        DriverRig rig = quiet(3, 4);
+        Bytes key = Bytes.utf8("hot");
+        DriverScenario.begin(rig, new Operation.RelieveKey(1, 1, 5000, key));
+        rig.settle(20, 2);
+        assertThat(rig.state().shards().get(1).relieved()).containsExactly(new RelievedKey(5000, key));
+        DriverScenario.begin(rig, new Operation.EndRelief(1, 1, 5000, key));
+        rig.settle(20, 2);
+        assertThat(rig.state().shards().get(1).relieved()).isEmpty();
+        rig.settleAndCheck();
+    }
+
+    @Test
+    void aTransferMakesItsTargetThePreferredLeader() {
+        DriverRig rig = quiet(3, 4);
+        rig.request(new Request.Transfer(0, "n3"));
+        rig.settle(20, 2);
+        assertThat(rig.state().shards().get(0).preferredLeader()).isEqualTo("n3");
+        assertThat(rig.state().shards().get(0).stamps().transferredMillis()).isGreaterThan(0);
+        rig.world.kill("n3");
+        rig.round();
+        assertThat(rig.state().shards().get(0).preferredLeader())
+                .as("an election changes nothing")
+                .isEqualTo("n3");
+        rig.round();
+        rig.request(new Request.Transfer(0, "n3"));
+        rig.settle(100, 2);
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.UNDONE);
+        assertThat(rig.state().shards().get(0).stamps().failedMillis()).isNotEqualTo(ShardStamps.NEVER);
+    }
+
+    @Test
+    void anotherDriverKeepsThisOneFromWriting() throws Exception {
+        DriverRig rig = quiet(4, 4);
+        PlacementDriver other = rig.newDriver();
+        other.round(rig.world.now);
+        rig.request(new Request.Move(0, "n1", "n4"));
+        CatalogState known = other.state();
+        CatalogDelta delta =
+                known.edit().put(new CatalogSettings(2, Automation.ALL, 1)).toDelta(1);
+        assertThatThrownBy(() -> rig.store.commit(known, delta)).isInstanceOf(CatalogException.class);
+        // Both take steps, in turn.
+        for (int i = 0; i < 60; i++) {
+            rig.round();
+            other.round(rig.world.now);
+        }
+        assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
+        rig.settleAndCheck();
+    }
+}
