@@ -60,7 +60,8 @@ public final class ProcessNode {
             settings.put(arg.substring(0, equals), arg.substring(equals + 1));
         }
         // How much of the state was read, and how long that took.
-        ((Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.node.ShardFactory")).setLevel(Level.DEBUG);
+        ((Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.node.replica.ShardFactory"))
+                .setLevel(Level.DEBUG);
         long beganNanos = System.nanoTime();
         ElastickvNode started;
         ProcessCrashes crashes =

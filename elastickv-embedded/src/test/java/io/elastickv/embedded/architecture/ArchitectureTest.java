@@ -42,6 +42,13 @@ final class ArchitectureTest {
     /** From top to bottom. */
     private static final List<String> LAYERS = List.of(
             "node",
+            "node.placement",
+            "node.membership",
+            "node.control",
+            "node.replica",
+            "node.checkpoint",
+            "node.directory",
+            "node.base",
             "backup",
             "placement.driver",
             "placement.load",
@@ -60,16 +67,6 @@ final class ArchitectureTest {
             "files",
             "common");
 
-    private static final Set<String> MAY_USE_API = Set.of(
-            "common",
-            "node",
-            "backup",
-            "placement.driver",
-            "placement.load",
-            "placement.catalog",
-            "placement.plan",
-            "routing",
-            "shard");
     private static final String TRANSPORT = "transport";
 
     private static JavaClasses classes;
@@ -147,10 +144,8 @@ final class ArchitectureTest {
 
     @Test
     void theApiIsUsedOnlyWhereCallersAreServed() {
-        for (String layer : LAYERS) {
-            if (!MAY_USE_API.contains(layer)) {
-                check(noClasses().that(in(layer)).should().dependOnClassesThat(resideInAPackage(API)));
-            }
+        for (String layer : LAYERS.subList(LAYERS.indexOf("storage"), LAYERS.indexOf("common"))) {
+            check(noClasses().that(in(layer)).should().dependOnClassesThat(resideInAPackage(API)));
         }
     }
 

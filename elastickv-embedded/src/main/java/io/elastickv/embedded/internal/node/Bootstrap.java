@@ -1,5 +1,16 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.control.SplitWarmUp;
+import io.elastickv.embedded.internal.node.membership.Membership;
+import io.elastickv.embedded.internal.node.placement.CatalogFollower;
+import io.elastickv.embedded.internal.node.placement.NodePlacement;
+import io.elastickv.embedded.internal.node.replica.LocalReplicas;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.node.replica.SplitListener;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;

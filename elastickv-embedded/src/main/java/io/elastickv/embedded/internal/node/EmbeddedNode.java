@@ -9,6 +9,38 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NodeMetrics;
 import io.elastickv.embedded.internal.backup.BackupService;
 import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.node.base.Callbacks;
+import io.elastickv.embedded.internal.node.base.EventDispatcher;
+import io.elastickv.embedded.internal.node.base.InterruptFlag;
+import io.elastickv.embedded.internal.node.base.MajorityClock;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeLoops;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.PatientClock;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.base.SteadyClock;
+import io.elastickv.embedded.internal.node.base.Throttle;
+import io.elastickv.embedded.internal.node.base.Utilization;
+import io.elastickv.embedded.internal.node.base.Waiting;
+import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
+import io.elastickv.embedded.internal.node.control.ControlProtocol;
+import io.elastickv.embedded.internal.node.control.Departure;
+import io.elastickv.embedded.internal.node.control.ReadinessCheck;
+import io.elastickv.embedded.internal.node.control.SlotMoves;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.node.directory.NodeDisk;
+import io.elastickv.embedded.internal.node.membership.ClusterEntry;
+import io.elastickv.embedded.internal.node.membership.Gossip;
+import io.elastickv.embedded.internal.node.membership.Membership;
+import io.elastickv.embedded.internal.node.membership.OtherClusters;
+import io.elastickv.embedded.internal.node.placement.NodePlacement;
+import io.elastickv.embedded.internal.node.replica.Evictor;
+import io.elastickv.embedded.internal.node.replica.LeaderTracker;
+import io.elastickv.embedded.internal.node.replica.LocalGroups;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
+import io.elastickv.embedded.internal.node.replica.SessionKeeper;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.core.Configuration;
@@ -386,13 +418,12 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     }
 
     /** The replicas that are open here, by shard. */
-    Map<Integer, ShardHost> hosts() {
+    public Map<Integer, ShardHost> hosts() {
         return shards;
     }
 
     /** What the node keeps its data with; null if it keeps none. */
-    @Nullable
-    NodeStorage storage() {
+    public @Nullable NodeStorage storage() {
         return storage;
     }
 
@@ -401,7 +432,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         return router;
     }
 
-    ControlProtocol control() {
+    public ControlProtocol control() {
         return control;
     }
 

@@ -1,6 +1,23 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.NodeMetrics;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.node.directory.NodeDisk;
+import io.elastickv.embedded.internal.node.replica.LeaderTracker;
+import io.elastickv.embedded.internal.node.replica.LocalReplicas;
+import io.elastickv.embedded.internal.node.replica.NodeCheckpoints;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
+import io.elastickv.embedded.internal.node.replica.NodeParts;
+import io.elastickv.embedded.internal.node.replica.RunningReplicas;
+import io.elastickv.embedded.internal.node.replica.ShardFactory;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.node.replica.ShardMembers;
+import io.elastickv.embedded.internal.node.replica.SplitCleanup;
+import io.elastickv.embedded.internal.node.replica.SplitListener;
+import io.elastickv.embedded.internal.node.replica.SplitOffs;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.raft.EventLoop;
@@ -23,7 +40,7 @@ import java.util.function.IntPredicate;
  * What a node that keeps data has and a storage-less one has not: its directory and its log, the replicas that are made of them,
  * their checkpoints, and what splits hand over. Thread-safe.
  */
-final class NodeStorage implements AutoCloseable {
+public final class NodeStorage implements AutoCloseable {
 
     private static final long REPAIR_MILLIS = 200;
     private static final long DEFENCE_MILLIS = 500;
@@ -107,7 +124,7 @@ final class NodeStorage implements AutoCloseable {
         return directory;
     }
 
-    NodeLog log() {
+    public NodeLog log() {
         return log;
     }
 

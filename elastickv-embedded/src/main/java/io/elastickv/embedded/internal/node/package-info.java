@@ -1,4 +1,4 @@
-/** The node: configuration, directory, formation of the cluster, wiring of shards, life cycle, view of the cluster. */
+/** Wires the parts of a node, starts and closes them in order, and gives them the faces of the API. Start at {@code EmbeddedNode}. */
 @NullMarked
 package io.elastickv.embedded.internal.node;
 

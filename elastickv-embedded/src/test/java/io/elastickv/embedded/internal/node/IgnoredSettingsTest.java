@@ -3,6 +3,8 @@ package io.elastickv.embedded.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfigs;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,9 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.embedded.internal.node.directory.HeldReplicas;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
@@ -39,7 +42,7 @@ public final class NodeInspection {
 
     private NodeInspection() {}
 
-    /** Leaves the directory of a node that is not running as a crash does between the two steps of {@link LocalReplicas#goOnAlone}. */
+    /** Leaves the directory of a node that is not running as a crash does between the two steps of {@code LocalReplicas.goOnAlone}. */
     public static void interruptGoingOnAlone(Path path, String name) {
         try (NodeDirectory directory = NodeDirectory.open(path, name)) {
             HeldReplicas held = Objects.requireNonNull(directory.replicas(Objects.requireNonNull(directory.layout())));

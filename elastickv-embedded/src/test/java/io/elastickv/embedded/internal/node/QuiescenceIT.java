@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.core.Role;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,13 +19,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 
 /** What tests of splits ask of a cluster. */
-final class SplitCluster {
+public final class SplitCluster {
 
-    static final Duration PATIENCE = Duration.ofSeconds(30);
+    public static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private SplitCluster() {}
 
-    static List<EmbeddedNode> nodes(LocalCluster cluster) {
+    public static List<EmbeddedNode> nodes(LocalCluster cluster) {
         List<EmbeddedNode> nodes = new ArrayList<>();
         cluster.running().forEach(node -> nodes.add((EmbeddedNode) node));
         return nodes;
@@ -34,7 +35,7 @@ final class SplitCluster {
         return (EmbeddedNode) cluster.node(i);
     }
 
-    static EmbeddedNode leader(LocalCluster cluster, int shard) {
+    public static EmbeddedNode leader(LocalCluster cluster, int shard) {
         return Awaitility.await("a leader of shard " + shard)
                 .atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(5))
@@ -49,7 +50,7 @@ final class SplitCluster {
                         found -> found != null);
     }
 
-    static long deadline() {
+    public static long deadline() {
         return System.nanoTime() + 1_000_000_000L;
     }
 

@@ -9,6 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.node.directory.CheckedText;
+import io.elastickv.embedded.internal.node.directory.HeldReplicas;
+import io.elastickv.embedded.internal.node.directory.ShardBirth;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import java.io.IOException;

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.FailedGroups;
 import java.time.Duration;
 import java.util.Map;

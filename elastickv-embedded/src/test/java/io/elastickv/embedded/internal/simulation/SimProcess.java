@@ -4,11 +4,11 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MICRO;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
-import io.elastickv.embedded.internal.node.CheckpointMetrics;
-import io.elastickv.embedded.internal.node.Checkpointer;
-import io.elastickv.embedded.internal.node.DutyCycle;
-import io.elastickv.embedded.internal.node.SnapshotFetcher;
-import io.elastickv.embedded.internal.node.SnapshotServer;
+import io.elastickv.embedded.internal.node.base.DutyCycle;
+import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
+import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotFetcher;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotServer;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.SteppedLoop;
 import io.elastickv.embedded.internal.raft.core.Configuration;

@@ -1,0 +1,82 @@
+package io.elastickv.embedded.internal.node.base;
+
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.ClusterListener;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Tells listeners of events on the callback executor, one event at a time and in order. Thread-safe. */
+public final class EventDispatcher {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EventDispatcher.class);
+
+    private final Executor executor;
+    private final List<ClusterListener> listeners = new CopyOnWriteArrayList<>();
+    private final MpscUnboundedAtomicArrayQueue<Consumer<ClusterListener>> queue =
+            new MpscUnboundedAtomicArrayQueue<>(64);
+    private final AtomicInteger pending = new AtomicInteger();
+
+    public EventDispatcher(Executor executor) {
+        this.executor = executor;
+    }
+
+    public void add(ClusterListener listener) {
+        listeners.add(listener);
+    }
+
+    public void remove(ClusterListener listener) {
+        listeners.remove(listener);
+    }
+
+    /** Tells one listener alone, in turn with the other events. */
+    public void fireTo(ClusterListener listener, ClusterEvent event) {
+        enqueue(each -> {
+            if (each == listener) {
+                each.onEvent(event);
+            }
+        });
+    }
+
+    public void fire(ClusterEvent event) {
+        enqueue(listener -> listener.onEvent(event));
+    }
+
+    private void enqueue(Consumer<ClusterListener> event) {
+        if (listeners.isEmpty()) {
+            return;
+        }
+        queue.offer(event);
+        if (pending.getAndIncrement() == 0) {
+            try {
+                executor.execute(() -> drain(true));
+            } catch (RuntimeException | Error e) { // rejected, or there is no thread to be had
+                LOG.warn("the callback executor refused a task: listeners miss events", e);
+                drain(false);
+            }
+        }
+    }
+
+    /** Empties the queue; only whoever has found it empty does, so that there is one at a time. */
+    private void drain(boolean tell) {
+        int left;
+        do {
+            Consumer<ClusterListener> event = queue.poll();
+            if (event != null && tell) {
+                for (ClusterListener listener : listeners) {
+                    try {
+                        event.accept(listener);
+                    } catch (RuntimeException | Error e) {
+                        LOG.error("a cluster listener failed", e);
+                    }
+                }
+            }
+            left = pending.decrementAndGet();
+        } while (left > 0);
+    }
+}

@@ -1,0 +1,44 @@
+package io.elastickv.embedded.internal.node.base;
+
+import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+
+/** What the JVM says of processors. Thread-safe. */
+final class Processors {
+
+    /** Each answer of the JVM is about the time since the last one, whoever asked: nodes in one process share them. */
+    private static final long SHARED_NANOS = 800_000_000;
+
+    private static final ProcessorQuota QUOTA = new ProcessorQuota();
+
+    private static long askedNanos = System.nanoTime() - SHARED_NANOS;
+    private static long hadNanos = -1;
+    private static double answer = -1;
+
+    private Processors() {}
+
+    /**
+     * Which part of the processors that this process may use is in use, by whomever, from 0 to 1; in a container with a quota, which
+     * part of that. Negative if unknown.
+     */
+    static synchronized double inUse() {
+        long nowNanos = System.nanoTime();
+        if (nowNanos - askedNanos >= SHARED_NANOS) {
+            answer = ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                    ? inUse(system, nowNanos - askedNanos)
+                    : -1;
+            askedNanos = nowNanos;
+        }
+        return answer;
+    }
+
+    private static double inUse(OperatingSystemMXBean system, long elapsedNanos) {
+
+        double quota = QUOTA.processors();
+        long before = hadNanos;
+        hadNanos = system.getProcessCpuTime();
+        return before < 0 || quota >= system.getAvailableProcessors()
+                ? system.getCpuLoad()
+                : Math.min(1, (hadNanos - before) / (quota * elapsedNanos));
+    }
+}

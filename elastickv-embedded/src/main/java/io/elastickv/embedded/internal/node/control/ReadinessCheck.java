@@ -1,0 +1,129 @@
+package io.elastickv.embedded.internal.node.control;
+
+import io.elastickv.api.Readiness;
+import io.elastickv.api.ReplicaInfo;
+import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.base.Waiting;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.plan.Automation;
+import io.elastickv.embedded.internal.placement.plan.NodeState;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.routing.Timeouts;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Finds out whether a deployment may go on, by asking the leaders of all groups. Thread-safe; its method blocks. */
+public final class ReadinessCheck {
+
+    /** Longer than the heartbeats of a leader are apart, and than a replica needs that follows. */
+    private static final long PATIENCE_NANOS = 2_000_000_000L;
+
+    /** For one leader: the others must be asked, too. */
+    private static final long ANSWER_NANOS = 200_000_000L;
+
+    private static final long PAUSE_MILLIS = 20;
+
+    private final String self;
+    private final Supplier<CatalogState> catalog;
+    private final Router router;
+    private final ControlProtocol control;
+    /** Groups of which this node had all that it is to have when their leaders last answered. */
+    private final Set<Integer> complete = ConcurrentHashMap.newKeySet();
+
+    public ReadinessCheck(String self, Supplier<CatalogState> catalog, Router router, ControlProtocol control) {
+        this.self = self;
+        this.catalog = catalog;
+        this.router = router;
+        this.control = control;
+    }
+
+    /** See {@link io.elastickv.api.ClusterView#readiness}. */
+    public Readiness of(String node, Duration timeout) {
+        long began = System.nanoTime();
+        long deadlineNanos = began + Math.min(Timeouts.nanos(timeout), PATIENCE_NANOS);
+        CatalogState known = catalog.get();
+        if (known.revision() == 0) {
+            List<String> why = List.of("the cluster has not formed yet");
+            return new Readiness(node, why, why);
+        }
+        Map<Integer, GroupHealth> groups = groups(known);
+        Map<Integer, GroupHealth> open = new TreeMap<>(groups);
+        do {
+            open.entrySet().removeIf(group -> {
+                GroupHealth health = group.getValue();
+                health.heard(ask(group.getKey(), deadlineNanos), Duration.ofNanos(System.nanoTime() - began));
+                return health.isWhole() || (health.missing(node) == null && health.needed(node) == null);
+            });
+        } while (!open.isEmpty() && System.nanoTime() - deadlineNanos < 0 && Waiting.pause(PAUSE_MILLIS));
+        List<String> missing = new ArrayList<>();
+        List<String> needed = new ArrayList<>();
+        groups.forEach((group, health) -> {
+            add(missing, missing(group, health, node));
+            add(needed, health.needed(node));
+        });
+        return new Readiness(node, missing, needed);
+    }
+
+    /**
+     * What this node had once it does not lose before it is started again. So it is as ready as before while a group has no
+     * leader: else the death of one node would take all others out of the load balancer.
+     */
+    private @Nullable String missing(int group, GroupHealth health, String node) {
+        String missing = health.missing(node);
+        if (!node.equals(self)) {
+            return missing;
+        }
+        if (!health.isKnown()) {
+            return complete.contains(group) ? null : missing;
+        }
+        if (missing == null) {
+            complete.add(group);
+        } else {
+            complete.remove(group);
+        }
+        return missing;
+    }
+
+    private static void add(List<String> reasons, @Nullable String reason) {
+        if (reason != null) {
+            reasons.add(reason);
+        }
+    }
+
+    private static Map<Integer, GroupHealth> groups(CatalogState known) {
+        int staying = (int) known.nodes().values().stream()
+                .filter(node -> node.lifecycle() != NodeState.Lifecycle.DRAINING)
+                .count();
+        int wanted = Math.min(known.settings().replicationFactor(), staying);
+        // Nobody would make the missing ones otherwise.
+        boolean isRepaired = known.settings().automation() != Automation.OFF;
+        Map<Integer, GroupHealth> groups = new TreeMap<>();
+        known.shards()
+                .keySet()
+                .forEach(shard -> groups.put(
+                        shard, new GroupHealth(GroupName.of(shard), wanted, isRepaired && wanted == staying)));
+        int ofCatalog = Catalog.replicas(staying);
+        groups.put(
+                Catalog.GROUP,
+                new GroupHealth(GroupName.of(Catalog.GROUP), ofCatalog, isRepaired && ofCatalog == staying));
+        return groups;
+    }
+
+    private @Nullable List<ReplicaInfo> ask(int group, long deadlineNanos) {
+        ShardRoute route = router.route(group);
+        String leader = route == null ? null : route.leader();
+        long latestNanos = System.nanoTime() + ANSWER_NANOS;
+        return leader == null
+                ? null
+                : control.replication(leader, group, latestNanos - deadlineNanos < 0 ? latestNanos : deadlineNanos);
+    }
+}

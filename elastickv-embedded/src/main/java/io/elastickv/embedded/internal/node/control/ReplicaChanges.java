@@ -1,0 +1,338 @@
+package io.elastickv.embedded.internal.node.control;
+
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
+import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.control.ReplicaProtocol.Made;
+import io.elastickv.embedded.internal.node.directory.Identities;
+import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.node.replica.ShardMembers;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
+import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.MemberId;
+import io.elastickv.embedded.internal.raft.MembershipCallback;
+import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.MemberChange;
+import io.elastickv.embedded.internal.raft.core.PeerProgress;
+import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Changes the members of the groups that this node leads, one step at a time and without remembering anything between
+ * steps: {@link ChangePlanner} derives the next one from the group's configuration, so a step that was lost with a leader,
+ * a message or a process is simply taken again. Thread-safe; nothing blocks.
+ */
+public final class ReplicaChanges {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaChanges.class);
+    private static final long MAKE_TIMEOUT_NANOS = 5_000_000_000L;
+    /** How seldom it is looked for members that have no replica: theirs may be made in a moment. */
+    private static final int UNMADE_ROUNDS = 5;
+
+    /** Asks a node, as {@link io.elastickv.embedded.internal.transport.NodeRpc} does. */
+    public interface Calls {
+        void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
+    }
+
+    private final String self;
+    private final Map<Integer, ShardHost> shards;
+    private final Identities identities;
+    private final Peers peers;
+    private final Calls calls;
+    private final long silenceNanos;
+
+    /** The shards for which a replica is being made; and what hindered the last step. */
+    private final Set<Integer> making = ConcurrentHashMap.newKeySet();
+
+    private final Map<Integer, String> hindrances = new ConcurrentHashMap<>();
+    private final OrphanReplicas orphans = new OrphanReplicas();
+    /** How often {@link #repair} was called. */
+    private final AtomicInteger rounds = new AtomicInteger();
+
+    /**
+     * Makes it.
+     *
+     * @param silenceNanos after how long of silence a replica is not counted on any more; leaders' heartbeats are more
+     *     frequent
+     */
+    public ReplicaChanges(
+            String self,
+            Map<Integer, ShardHost> shards,
+            Identities identities,
+            Peers peers,
+            Calls calls,
+            long silenceNanos) {
+        this.silenceNanos = silenceNanos;
+        this.self = self;
+        this.shards = shards;
+        this.identities = identities;
+        this.peers = peers;
+        this.calls = calls;
+    }
+
+    /** Takes the next step for every shard led here that needs one; to be called a few times a second. */
+    public void repair() {
+        int round = rounds.getAndIncrement();
+        Map<String, String> directories = directories();
+        for (ShardHost host : shards.values()) {
+            ReplicaStatus status = host.group().status();
+            if (status.role() == Role.LEADER
+                    && ChangePlanner.needsRepair(status.committedConfiguration(), directories)) {
+                onLoop(host, () -> {
+                    if (leads(host)) {
+                        take(host, ChangePlanner.repair(observations(host)));
+                    }
+                });
+            }
+            if (round % UNMADE_ROUNDS == 0
+                    && host.birth().isSplitOff()
+                    && status.role() == Role.LEADER
+                    && !host.group().isQuiescent()) {
+                onLoop(host, () -> makeMissing(host, round / UNMADE_ROUNDS));
+            }
+        }
+    }
+
+    private void makeMissing(ShardHost host, int turn) {
+        if (leads(host)) {
+            List<ChangePlanner.Make> unmade =
+                    ChangePlanner.unmade(observations(host), host.birth().members());
+            if (!unmade.isEmpty()) {
+                make(host, unmade.get(turn % unmade.size()));
+            }
+        }
+    }
+
+    /** Takes the next step of a change that somebody asks for, and tells how far it is. */
+    void ask(ReplicaProtocol.Change request, Consumer<Answer> answer) {
+        ShardHost host = shards.get(request.shard());
+        if (host == null) {
+            answer.accept(Answer.noLeader(""));
+            return;
+        }
+        boolean taken = onLoop(host, () -> {
+            if (!leads(host)) {
+                answer.accept(Answer.noLeader(""));
+                return;
+            }
+            ChangePlanner.Sight observations = observations(host);
+            ChangePlanner.Step step = request.add()
+                    ? ChangePlanner.add(observations, request.node())
+                    : ChangePlanner.remove(observations, request.node());
+            if (step instanceof ChangePlanner.Answer known) {
+                State state = known.done() ? State.DONE : known.impossible() ? State.REFUSED : State.LATER;
+                String progress = request.add() && !known.done() ? progressOf(host, request.node()) : "";
+                answer.accept(new Answer(state, progress.isEmpty() ? known.why() : known.why() + "; " + progress));
+            } else {
+                String hindrance = hindrances.get(request.shard());
+                take(host, step);
+                answer.accept(Answer.later(hindrance == null ? "it has begun" : hindrance));
+            }
+        });
+        if (!taken) {
+            answer.accept(Answer.noLeader(""));
+        }
+    }
+
+    /** The node has a replica of a shard and knows nobody who leads it; said again and again while that is so. */
+    public void leaderless(String node, int shard) {
+        ShardHost host = shards.get(shard);
+        if (host == null || host.group().status().role() != Role.LEADER) {
+            return;
+        }
+        onLoop(host, () -> {
+            boolean isMember = host.group().configuration().members().stream()
+                    .anyMatch(member -> MemberId.node(member).equals(node));
+            if (leads(host)
+                    && !isMember
+                    && !making.contains(shard)
+                    && orphans.isLasting(shard, node, host.loop().nowNanos())) {
+                LOG.info(
+                        "node {}: {}: node {} has a replica that is no member, and is told so",
+                        self,
+                        GroupName.of(shard),
+                        node);
+                change(host, new MemberChange.Exclude(MemberId.of(node, "0")), () -> orphans.told(shard, node));
+            }
+        });
+    }
+
+    /** How far a node is with getting the state of this replica; empty if it does not. */
+    private static String progressOf(ShardHost host, String node) {
+        List<Snapshot> checkpoints = host.group().status().checkpoints();
+        return host.checkpoints()
+                .readers()
+                .progressOf(node, checkpoints.isEmpty() ? 0 : checkpoints.get(0).bytes());
+    }
+
+    /** Whether the data directory that {@code member} was in is lost. */
+    boolean isLost(String member) {
+        String nodeId = identities.nodeIdOf(MemberId.node(member));
+        return nodeId != null && !ShardMembers.isIn(member, nodeId);
+    }
+
+    private static boolean leads(ShardHost host) {
+        return host.group().status().role() == Role.LEADER;
+    }
+
+    private Map<String, String> directories() {
+        Map<String, String> directories = new HashMap<>();
+        ClusterLayout layout = identities.layout();
+        if (layout != null) {
+            for (Member member : layout.members()) {
+                String nodeId = layout.nodeIdOf(member.name());
+                directories.put(member.name(), nodeId == null ? member.nodeId() : nodeId);
+            }
+        }
+        return directories;
+    }
+
+    private ChangePlanner.Sight observations(ShardHost host) {
+        ReplicaGroup group = host.group();
+        Map<String, String> directories = directories();
+        Set<String> reachable = new HashSet<>();
+        directories.forEach((node, nodeId) -> {
+            if (node.equals(self) || nodeId.equals(peers.liveDirectory(node))) {
+                reachable.add(node);
+            }
+        });
+        Map<String, PeerProgress> progress = new HashMap<>();
+        Set<String> heard = new HashSet<>(Set.of(host.member()));
+        long nowNanos = host.loop().nowNanos();
+        for (PeerProgress peer : group.progress()) {
+            progress.put(peer.peer(), peer);
+            if (peer.reachable() && nowNanos - peer.lastContactNanos() < silenceNanos) {
+                heard.add(peer.peer());
+            }
+        }
+        Configuration inEffect = group.configuration();
+        boolean committed =
+                inEffect.version() == group.status().committedConfiguration().version();
+        return new ChangePlanner.Sight(inEffect, committed, directories, reachable, progress, heard);
+    }
+
+    private void take(ShardHost host, ChangePlanner.Step step) {
+        if (step instanceof ChangePlanner.Change change) {
+            change(host, change.change(), () -> {});
+        } else if (step instanceof ChangePlanner.Make make) {
+            make(host, make);
+        }
+    }
+
+    private void change(ShardHost host, MemberChange change, Runnable then) {
+        int shard = host.group().groupId();
+        host.group().changeMembers(change, new MembershipCallback() {
+            @Override
+            public void committed() {
+                hindrances.remove(shard);
+                LOG.info("node {}: {}: {} is committed", self, GroupName.of(shard), change);
+                then.run();
+            }
+
+            @Override
+            public void refused(String reason) {
+                hindrances.put(shard, reason);
+                LOG.debug("node {}: {}: {} is refused: {}", self, GroupName.of(shard), change, reason);
+            }
+
+            @Override
+            public void unknown() {
+                LOG.info(
+                        "node {}: {}: the leadership was lost before {} was committed",
+                        self,
+                        GroupName.of(shard),
+                        change);
+            }
+        });
+    }
+
+    /** Has a replica made on a node, and adds it as a learner once it is there. */
+    private void make(ShardHost host, ChangePlanner.Make make) {
+        int shard = host.group().groupId();
+        String nodeId = identities.nodeIdOf(make.node());
+        if (nodeId == null || !making.add(shard)) {
+            return;
+        }
+        ShardBirth birth = host.birth().isSplitOff() ? host.birth() : null;
+        byte[] request = new ReplicaProtocol.Make(
+                        shard, nodeId, make.key(), birth, host.group().status().committedConfiguration())
+                .encode();
+        calls.call(make.node(), ReplicaProtocol.METHOD_MAKE, request, MAKE_TIMEOUT_NANOS, new RpcCallback() {
+            @Override
+            public void success(ByteBuffer answer) {
+                try {
+                    Made made = Made.decode(answer);
+                    if (made.made()) {
+                        ReplicaKey key = ReplicaKey.parse(made.text());
+                        // Nothing may come between that changes the members: the key is for the next version of them.
+                        onLoop(host, () -> {
+                            making.remove(shard);
+                            join(host, make.node(), nodeId, key);
+                        });
+                    } else {
+                        making.remove(shard);
+                        hinder(shard, "node " + make.node() + " makes no replica: " + made.text());
+                    }
+                } catch (IllegalArgumentException e) {
+                    making.remove(shard);
+                    hinder(shard, "the answer of node " + make.node() + " cannot be read: " + e.getMessage());
+                }
+            }
+
+            @Override
+            public void failure(RpcFailure failure) {
+                making.remove(shard);
+                hinder(shard, "node " + make.node() + " does not answer");
+            }
+        });
+    }
+
+    private void hinder(int shard, String why) {
+        if (!why.equals(hindrances.put(shard, why))) { // it is tried again some times a second
+            LOG.info("node {}: {}: {}", self, GroupName.of(shard), why);
+        }
+    }
+
+    private void join(ShardHost host, String node, String nodeId, ReplicaKey key) {
+        Configuration inEffect = host.group().configuration();
+        String member = MemberId.of(node, key.text());
+        if (!leads(host) || inEffect.contains(member)) {
+            return;
+        }
+        if (!key.isIn(nodeId) || inEffect.version() >= key.version()) {
+            // It may have been a member before, see ReplicaKey; the node removes it when it hears of these members.
+            hinder(host.group().groupId(), "node " + node + " still has a former replica");
+            return;
+        }
+        change(host, new MemberChange.AddLearner(member), () -> {});
+    }
+
+    private static boolean onLoop(ShardHost host, Runnable task) {
+        try {
+            host.loop().execute(() -> host.group().whenProgressIsCurrent(task));
+            return true;
+        } catch (RejectedExecutionException e) {
+            LOG.debug("a loop has ended already", e);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,357 @@
+package io.elastickv.embedded.internal.node.directory;
+
+import io.elastickv.embedded.internal.files.DirectoryLock;
+import io.elastickv.embedded.internal.files.DirectoryLostException;
+import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The data directory of a node: locked against a second node in any process, with the node's identity (file {@code node}), the
+ * cluster's layout once it has formed ({@code layout}), which replicas it holds ({@code replicas}), the write-ahead log in
+ * {@code wal/} and checkpoints in {@code checkpoints/}. Files are replaced atomically and durably; what they say of the
+ * identities of node and cluster must agree. Thread-safe, but for two writers of one file.
+ */
+public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
+    private static final String IDENTITY = "node";
+    private static final String LAYOUT = "layout";
+    private static final String WAL = "wal";
+    private static final String CHECKPOINTS = "checkpoints";
+    /** Says which cluster the node has left, until what it has of it is put aside. */
+    private static final String LEAVING = "leaving";
+
+    private static final String LEAVING_KIND = "elastickv-leaving";
+    /** The beginning of the names of directories with what was put aside. */
+    private static final String LEFT = "left-";
+
+    private static final String KIND = "elastickv-node";
+    private static final int VERSION = 2;
+    private static final String START_EMPTY =
+            "restore it from a backup, or give the node an empty directory: it then comes back as a new member";
+    private static final Pattern NODE_ID = Pattern.compile("[0-9a-f]{32}");
+    private static final Pattern INCARNATION = Pattern.compile("[0-9]{1,18}");
+
+    private final Path directory;
+    private final String name;
+    private final DirectoryLock lock;
+    private final NodeFiles files;
+    private final String nodeId;
+    private final long incarnation;
+
+    private NodeDirectory(Path directory, String name, DirectoryLock lock, String nodeId, long incarnation) {
+        this.directory = directory;
+        this.name = name;
+        this.lock = lock;
+        this.files = lock.guard(NodeFiles.system());
+        this.nodeId = nodeId;
+        this.incarnation = incarnation;
+    }
+
+    /**
+     * Opens the directory, making it if it is missing.
+     *
+     * @throws IllegalStateException if another process has it, another node's data is in it, or it can't be used; the
+     *     message says what to do
+     */
+    public static NodeDirectory open(Path directory, String nodeName) {
+        DirectoryLock lock = null;
+        try {
+            NodeFiles.system().createDirectories(directory);
+            lock = DirectoryLock.tryLock(directory);
+            if (lock == null) {
+                throw new IllegalStateException("dataDirectory = " + directory
+                        + ": in use by another node; stop that one or give this node a directory of its own");
+            }
+            putAside(directory);
+            Identity identity = loadIdentity(directory, nodeName);
+            lock.mark(directory.resolve(IDENTITY), identity.text);
+            checkLog(directory);
+            return new NodeDirectory(directory, nodeName, lock, identity.nodeId, identity.incarnation);
+        } catch (IOException e) {
+            closeQuietly(lock);
+            throw new IllegalStateException(
+                    "dataDirectory = " + directory + ": cannot be used ("
+                            + (e instanceof AccessDeniedException ? "no permission" : e.toString())
+                            + "); it must be a directory that this process can write to",
+                    e);
+        } catch (RuntimeException e) {
+            closeQuietly(lock);
+            throw e;
+        }
+    }
+
+    /** Puts aside what there is of a cluster that the node has left, or after a crash the rest of it. */
+    private static void putAside(Path directory) throws IOException {
+        Path leaving = directory.resolve(LEAVING);
+        if (!Files.exists(leaving)) {
+            return;
+        }
+        String cluster = CheckedText.read(leaving, LEAVING_KIND, 1, "delete it").get(0);
+        Path aside = directory.resolve(LEFT + cluster.substring(cluster.indexOf('=') + 1));
+        NodeFiles files = NodeFiles.system();
+        files.createDirectories(aside);
+        for (String name : List.of(IDENTITY, LAYOUT, HeldReplicas.FILE, CatalogFile.FILE, WAL, CHECKPOINTS)) {
+            if (Files.exists(directory.resolve(name))) {
+                files.move(directory.resolve(name), aside.resolve(name));
+            }
+        }
+        files.forceDirectory(aside);
+        files.forceDirectory(directory);
+        files.delete(leaving);
+        LOG.warn("dataDirectory = {}: what it had of a cluster that the node has left is in {} now", directory, aside);
+    }
+
+    /** Replicas without the log in which they keep their votes would vote twice. */
+    private static void checkLog(Path directory) throws IOException {
+        if (!Files.exists(directory.resolve(HeldReplicas.FILE))) {
+            return;
+        }
+        Path wal = directory.resolve(WAL);
+        boolean there = false;
+        if (Files.isDirectory(wal)) {
+            try (Stream<Path> files = Files.list(wal)) {
+                there = files.anyMatch(file -> file.toString().endsWith(".wal"));
+            }
+        }
+        if (!there) {
+            throw new IllegalStateException("dataDirectory = " + directory
+                    + ": holds replicas, but their write-ahead log in "
+                    + wal + " is gone; restore it, or give the node an empty directory: it then comes back as a new"
+                    + " member");
+        }
+    }
+
+    private record Identity(String nodeId, long incarnation, String text) {}
+
+    private static Identity loadIdentity(Path directory, String nodeName) throws IOException {
+        Path file = directory.resolve(IDENTITY);
+        String nodeId;
+        long incarnation = 0;
+        if (Files.exists(file)) {
+            Map<String, String> fields = new HashMap<>();
+            for (String line : CheckedText.read(file, KIND, VERSION, START_EMPTY)) {
+                int equals = line.indexOf('=');
+                if (equals > 0) {
+                    fields.put(line.substring(0, equals), line.substring(equals + 1));
+                }
+            }
+            String name = fields.get("name");
+            String id = fields.get("nodeId");
+            String count = fields.get("incarnation");
+            if (name == null
+                    || id == null
+                    || !NODE_ID.matcher(id).matches()
+                    || count == null
+                    || !INCARNATION.matcher(count).matches()) {
+                throw new IllegalStateException(
+                        "file " + file + ": lacks a proper name, nodeId or incarnation; " + START_EMPTY);
+            }
+            if (!name.equals(nodeName)) {
+                throw new IllegalStateException("dataDirectory = " + directory + ": belongs to node " + name
+                        + ", this node is named " + nodeName + "; correct the name or the directory");
+            }
+            nodeId = id;
+            incarnation = Long.parseLong(count);
+        } else {
+            if (Files.exists(directory.resolve(WAL))
+                    || Files.exists(directory.resolve(LAYOUT))
+                    || Files.exists(directory.resolve(HeldReplicas.FILE))) {
+                throw new IllegalStateException("dataDirectory = " + directory + ": has data but no file '" + IDENTITY
+                        + "'; restore that file, or give the node an empty directory");
+            }
+            byte[] random = new byte[16];
+            new SecureRandom().nextBytes(random);
+            nodeId = HexFormat.of().formatHex(random);
+        }
+        incarnation = Math.max(incarnation + 1, System.currentTimeMillis());
+        String text = CheckedText.seal(KIND + " " + VERSION + "\nname=" + nodeName + "\nnodeId=" + nodeId
+                + "\nincarnation=" + incarnation + "\n");
+        CheckedText.replace(directory, IDENTITY, text);
+        return new Identity(nodeId, incarnation, text);
+    }
+
+    @Override
+    public Path path() {
+        return directory;
+    }
+
+    /** How much its disk has room for, in bytes; {@link Long#MAX_VALUE} if nobody knows. */
+    public long freeBytes() {
+        try {
+            return Files.getFileStore(directory).getUsableSpace();
+        } catch (IOException e) {
+            return Long.MAX_VALUE;
+        }
+    }
+
+    /** The files in it, for as long as the directory is this node's: see {@link DirectoryLock}. */
+    public NodeFiles files() {
+        return files;
+    }
+
+    /**
+     * Sees to it that nobody else gets the directory; to be called every now and then.
+     *
+     * @return why it is this node's no more; null if it is
+     */
+    public @Nullable String defend() {
+        try {
+            lock.renew();
+            lock.check();
+            return null;
+        } catch (DirectoryLostException e) {
+            return e.getMessage();
+        } catch (IOException e) {
+            LOG.warn("dataDirectory = {}: cannot be locked again now: {}", directory, e.toString());
+            return null;
+        }
+    }
+
+    @Override
+    public String nodeId() {
+        return nodeId;
+    }
+
+    /** Larger at every opening. */
+    public long incarnation() {
+        return incarnation;
+    }
+
+    /** Where the write-ahead log is. */
+    public Path wal() {
+        return directory.resolve(WAL);
+    }
+
+    /** Where the checkpoints of the replica of group {@code groupId} are. */
+    public Path checkpoints(int groupId) {
+        return directory.resolve(CHECKPOINTS).resolve(Integer.toString(groupId));
+    }
+
+    /**
+     * The layout, if the cluster has formed.
+     *
+     * @throws IllegalStateException if the file is damaged, or that of another node's directory
+     */
+    public @Nullable ClusterLayout layout() {
+        Path file = directory.resolve(LAYOUT);
+        ClusterLayout layout;
+        try {
+            if (!Files.exists(file)) {
+                return null;
+            }
+            layout = ClusterLayout.ofText(Files.readString(file));
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IllegalStateException(
+                    "file " + file + ": " + e.getMessage() + "; copy it from another member of the cluster", e);
+        }
+        if (layout.member(name).isEmpty()) {
+            throw new IllegalStateException("dataDirectory = " + directory + ": its cluster has no member named " + name
+                    + (layout.initialMembers().stream()
+                                            .anyMatch(member -> member.name().equals(name))
+                                    || layout.roster() != null
+                            ? " any more, it was drained or given up; to join again give the node an empty directory"
+                            : ""));
+        }
+        if (!layout.knows(name, nodeId)) {
+            throw new IllegalStateException(
+                    "file " + file + ": knows node " + name + " with other directories than this" + " one, " + nodeId
+                            + "; files of several directories have been mixed: " + START_EMPTY);
+        }
+        return layout;
+    }
+
+    /** Keeps the layout, durably. */
+    public void saveLayout(ClusterLayout layout) {
+        save(LAYOUT, layout.toText());
+    }
+
+    /** At its next start the node belongs to no cluster; what it has of this one is put aside then. */
+    public void leave(ClusterLayout layout) {
+        save(LEAVING, CheckedText.seal(LEAVING_KIND + " 1\ncluster=" + layout.clusterIdText() + "\n"));
+    }
+
+    /** Whether the node has left this cluster, see {@link #leave}. */
+    public boolean hasLeft(ClusterLayout layout) {
+        return Files.exists(leftBehind(layout));
+    }
+
+    /** Where what the directory had of a cluster is once the node has left that. */
+    public Path leftBehind(ClusterLayout layout) {
+        return directory.resolve(LEFT + layout.clusterIdText());
+    }
+
+    /**
+     * The replicas that the directory holds, as part of {@code layout}; null if it never held any of that cluster.
+     *
+     * @throws IllegalStateException if the file is damaged or of another directory or cluster, or the log that belongs
+     *     to it is gone
+     */
+    @Override
+    public @Nullable HeldReplicas replicas(ClusterLayout layout) {
+        Path file = directory.resolve(HeldReplicas.FILE);
+        HeldReplicas replicas;
+        try {
+            if (!Files.exists(file)) {
+                return null;
+            }
+            replicas = HeldReplicas.ofLines(CheckedText.read(
+                    file, HeldReplicas.KIND, HeldReplicas.OLDEST_VERSION, HeldReplicas.VERSION, START_EMPTY));
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IllegalStateException("file " + file + ": " + e.getMessage() + "; " + START_EMPTY, e);
+        }
+        if (!replicas.nodeId().equals(nodeId) || !replicas.clusterId().equals(layout.clusterIdText())) {
+            throw new IllegalStateException("file " + file + ": of directory " + replicas.nodeId() + " in cluster "
+                    + replicas.clusterId() + ", here are directory " + nodeId + " and cluster " + layout.clusterIdText()
+                    + "; files of several directories have been mixed: " + START_EMPTY);
+        }
+        return replicas;
+    }
+
+    @Override
+    public void saveReplicas(HeldReplicas replicas) {
+        save(HeldReplicas.FILE, replicas.toText());
+    }
+
+    private void save(String file, String text) {
+        try {
+            CheckedText.replace(files, directory, file, text);
+        } catch (IOException e) {
+            throw new UncheckedIOException("file " + directory.resolve(file) + ": cannot be written", e);
+        }
+    }
+
+    private static void closeQuietly(@Nullable DirectoryLock lock) {
+        if (lock != null) {
+            try {
+                lock.close();
+            } catch (IOException e) {
+                // What made us give up is thrown; this adds nothing.
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            lock.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException("dataDirectory = " + directory + ": cannot be unlocked", e);
+        }
+    }
+}

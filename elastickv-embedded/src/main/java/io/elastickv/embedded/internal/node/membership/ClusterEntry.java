@@ -1,0 +1,256 @@
+package io.elastickv.embedded.internal.node.membership;
+
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.directory.Hello;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.transport.ChannelConfig;
+import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.PeerAddress;
+import io.elastickv.embedded.internal.transport.TransportException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * How a node whose directory knows no cluster gets into one: it forms a new one with the other seeds, or joins one that is
+ * there; and how one gets back that was given up. Also the answers to others that do. Thread-safe.
+ */
+public final class ClusterEntry {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterEntry.class);
+    private static final long POLL_MILLIS = 100;
+    private static final long FOUNDING_PATIENCE_NANOS = 10_000_000_000L;
+    private static final long COME_BACK_NANOS = 1_000_000_000L;
+
+    private final NodeConfig config;
+    private final @Nullable NodeDirectory directory;
+    private final ClusterChannel channel;
+    private final Membership membership;
+    private final Peers peers;
+    private final NodeThreads threads;
+    private final Greeting greeting;
+    private volatile @Nullable Formation formation;
+    private volatile @Nullable Joining joining;
+
+    /**
+     * Registers what it answers.
+     *
+     */
+    public ClusterEntry(NodeContext context, Membership membership) {
+        this.config = context.config();
+        this.directory = context.directory();
+        this.channel = context.channel();
+        this.membership = membership;
+        this.peers = context.peers();
+        this.threads = context.threads();
+        this.greeting = new Greeting(this::hello, directory == null ? null : directory.layout(), membership);
+        channel.rpc()
+                .register(
+                        Formation.METHOD_HELLO,
+                        (from, payload, responder) ->
+                                greeting.answer(Hello.decode(payload), hello -> responder.reply(hello.encode())));
+    }
+
+    /** What the node says of itself now. */
+    public Hello hello() {
+        return greeting.hello();
+    }
+
+    private Hello hello(@Nullable ClusterLayout layout) {
+        return new Hello(
+                config.name(),
+                directory == null ? "" : directory.nodeId(),
+                config.storageless(),
+                channel.localAddress(),
+                config.shards(),
+                config.replicationFactor(),
+                Formation.ordered(config.seeds()),
+                layout);
+    }
+
+    /**
+     * Brings the network up.
+     *
+     * @throws IllegalStateException if the port can't be used
+     */
+    public void startNetwork() {
+        try {
+            channel.start();
+        } catch (TransportException e) {
+            throw new IllegalStateException(e.getMessage(), e);
+        }
+        LOG.debug(
+                "node {} listens at {}{}",
+                config.name(),
+                channel.localAddress(),
+                config.storageless() ? ", without storage" : ", data in " + config.dataDirectory());
+    }
+
+    /**
+     * Brings the node into a cluster as its configuration says: the one that it is to join, one of its own, or that of the
+     * seeds. One of its own is there when this returns, unless it turns out that a cluster knows this node. {@code entered} and
+     * {@code refused} are called on the control thread.
+     */
+    public void enter(Consumer<ClusterLayout> entered, Consumer<String> refused) {
+        if (!config.join().isEmpty()) {
+            greeting.joins();
+            join(config.join(), entered, refused);
+        } else if (config.seeds().isEmpty() && directory != null) {
+            found(entered, refused);
+        } else {
+            form(config.seeds(), entered, refused);
+        }
+    }
+
+    private void found(Consumer<ClusterLayout> entered, Consumer<String> refused) {
+        CountDownLatch founded = new CountDownLatch(1);
+        Formation way = form(
+                List.of(channel.localAddress()),
+                layout -> {
+                    try {
+                        entered.accept(layout);
+                    } finally {
+                        founded.countDown();
+                    }
+                },
+                reason -> {
+                    refused.accept(reason);
+                    founded.countDown();
+                });
+        long deadlineNanos = System.nanoTime() + FOUNDING_PATIENCE_NANOS;
+        try {
+            while (!way.isRemembered()
+                    && System.nanoTime() - deadlineNanos < 0
+                    && !founded.await(10, TimeUnit.MILLISECONDS)) {
+                // Who starts a node that is alone need not wait for it to be ready.
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        }
+    }
+
+    /** Forms a cluster of the seeds, once all of them are there, or finds the one that they are. */
+    private Formation form(List<PeerAddress> seeds, Consumer<ClusterLayout> formed, Consumer<String> refused) {
+        Formation way = new Formation(
+                hello(null),
+                seeds,
+                this::callers,
+                layout -> directory != null && directory.hasLeft(layout),
+                channel.rpc()::call,
+                layout -> threads.control(() -> formed.accept(layout)),
+                member -> {
+                    List<PeerAddress> others = new ArrayList<>(seeds);
+                    others.remove(member);
+                    others.remove(channel.localAddress());
+                    others.add(0, member);
+                    join(others, formed, refused);
+                },
+                refused);
+        formation = way;
+        greeting.forms(way);
+        threads.soonAndWhile(POLL_MILLIS, way::poll);
+        return way;
+    }
+
+    private List<PeerAddress> callers() {
+        return peers.others().stream()
+                .filter(node -> !channel.isStorageless(node))
+                .map(channel::addressOf)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** Joins the cluster that has members at these addresses. */
+    private void join(List<PeerAddress> members, Consumer<ClusterLayout> joined, Consumer<String> refused) {
+        Joining way = new Joining(
+                new JoinProtocol.Join(
+                        config.name(),
+                        Objects.requireNonNull(directory).nodeId(),
+                        channel.localAddress(),
+                        config.zone()),
+                members,
+                channel.rpc()::call,
+                layout -> threads.control(() -> joined.accept(layout)),
+                refused);
+        joining = way;
+        threads.soonAndWhile(POLL_MILLIS, way::poll);
+    }
+
+    /** Joins the cluster that has given this node up, with the directory that it has: what is in it is replaced. */
+    public void comeBack() {
+        ClusterLayout known = Objects.requireNonNull(membership.layout());
+        join(
+                addresses(known),
+                joined -> {
+                    // Who was asked may not have heard yet that it was given up, and take it for a member.
+                    if (joined.isOlderThan(known)) {
+                        threads.after(COME_BACK_NANOS, () -> threads.control(this::comeBack));
+                    }
+                },
+                reason ->
+                        LOG.error("node {} cannot join again, it stores nothing any more: {}", config.name(), reason));
+    }
+
+    /**
+     * How the node is reached, and whom it looks for at the start.
+     *
+     * @param directory null if the node is storage-less
+     */
+    public static ChannelConfig channel(NodeConfig config, @Nullable NodeDirectory directory) {
+        long incarnation = directory == null ? System.currentTimeMillis() : directory.incarnation();
+        return ChannelConfig.builder("elastickv", config.name(), config.address(), incarnation)
+                .seeds(contacts(config, directory == null ? null : directory.layout()))
+                .storageless(config.storageless())
+                .linkFilter(config.linkFilter())
+                .maxOutboxBytesPerPeer(MemoryLimits.HERE.outboxBytes())
+                .build();
+    }
+
+    /** Where to look for the cluster, if {@code known} is what the node's directory says of it. */
+    private static List<PeerAddress> contacts(NodeConfig config, @Nullable ClusterLayout known) {
+        if (known != null) {
+            return addresses(known);
+        }
+        return config.join().isEmpty() ? config.seeds() : config.join();
+    }
+
+    private static List<PeerAddress> addresses(ClusterLayout layout) {
+        return layout.members().stream()
+                .map(member -> new PeerAddress(member.host(), member.port()))
+                .toList();
+    }
+
+    /** What is in the way as long as the node is in no cluster. */
+    public String problem() {
+        Joining way = joining;
+        Formation forming = formation;
+        if (way != null) {
+            return "it has not joined its cluster: " + way.problem();
+        }
+        return forming == null ? "it is starting" : forming.problem();
+    }
+
+    /** Gives up. */
+    public void stop() {
+        Formation forming = formation;
+        if (forming != null) {
+            forming.stop();
+        }
+        Joining way = joining;
+        if (way != null) {
+            way.stop();
+        }
+    }
+}

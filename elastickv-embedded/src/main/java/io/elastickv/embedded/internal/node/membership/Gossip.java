@@ -1,0 +1,204 @@
+package io.elastickv.embedded.internal.node.membership;
+
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.node.base.MajorityClock;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.control.ControlProtocol;
+import io.elastickv.embedded.internal.node.directory.Identities;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.node.replica.ShardMembers;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Succession;
+import io.elastickv.embedded.internal.raft.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the nodes tell one another of themselves: attributes, data directories, and the shards they lead with the members of
+ * their groups, so that nodes without a replica of a shard know where to go. Only hints: whoever gets a request decides by
+ * its own state. Thread-safe.
+ */
+public final class Gossip {
+
+    /** Told that a shard's leader became known, or another. */
+    public interface LeaderListener {
+        void leaderChanged(int shard, long term, @Nullable String leader);
+    }
+
+    private static final long TIMEOUT_NANOS = 1_000_000_000L;
+    private static final byte[] NOTHING = {};
+
+    private final NodeConfig config;
+    private final String nodeId;
+    private final ClusterChannel channel;
+    private final Peers peers;
+    private final MajorityClock clock;
+    private final Identities identities;
+    private final ShardMembers members;
+    private final Map<Integer, ShardHost> shards;
+    private final Router router;
+    private final CatalogMirror catalog;
+    private final LeaderListener listener;
+    private final Membership membership;
+    private final Map<String, String> attributes = new ConcurrentHashMap<>();
+
+    /**
+     * Registers what it answers.
+     *
+     * @param clock told what the other members' clocks say, and says what they are told
+     */
+    public Gossip(
+            NodeContext context,
+            String nodeId,
+            MajorityClock clock,
+            Membership membership,
+            CatalogMirror catalog,
+            LeaderListener listener) {
+        this.config = context.config();
+        this.nodeId = nodeId;
+        this.channel = context.channel();
+        this.peers = context.peers();
+        this.clock = clock;
+        this.identities = membership.identities();
+        this.members = membership.members();
+        this.membership = membership;
+        this.shards = context.hosts();
+        this.router = context.router();
+        this.catalog = catalog;
+        this.listener = listener;
+        channel.rpc().register(ControlProtocol.METHOD_STATUS, (from, payload, responder) -> {
+            NodeStatus status = NodeStatus.decode(payload);
+            if (from.isEmpty()) {
+                // Another process has its name: nothing is told there, so it gets all when it asks.
+                responder.reply(own().encode());
+                return;
+            }
+            responder.reply(answer(status));
+            heard(from, status);
+        });
+    }
+
+    /** What this node would tell now. */
+    public NodeStatus own() {
+        Map<Integer, NodeStatus.Shard> told = new TreeMap<>();
+        shards.forEach((id, host) -> {
+            ReplicaStatus status = host.group().status();
+            boolean leads = status.role() == Role.LEADER;
+            if (leads || status.leader() == null) {
+                Configuration committed = members.of(id);
+                boolean asFormed = committed == null || members.isAsFormed(id, committed);
+                told.put(id, new NodeStatus.Shard(status.term(), leads, asFormed ? null : committed));
+            }
+        });
+        return new NodeStatus(
+                channel.localAddress().toString(),
+                nodeId,
+                config.storageless(),
+                config.zone(),
+                catalog.state().revision(),
+                new TreeMap<>(attributes),
+                successions(),
+                told,
+                ClusterVersion.CURRENT,
+                clock.ownMillis());
+    }
+
+    private List<Succession> successions() {
+        ClusterLayout layout = identities.layout();
+        return layout == null ? List.of() : layout.successions();
+    }
+
+    /** Tells all nodes that are reachable. */
+    public void tell() {
+        byte[] bytes = own().encode();
+        for (String peer : peers.others()) {
+            channel.rpc().call(peer, ControlProtocol.METHOD_STATUS, bytes, TIMEOUT_NANOS, new RpcCallback() {
+                @Override
+                public void success(ByteBuffer answer) {
+                    if (answer.hasRemaining()) {
+                        heard(peer, NodeStatus.decode(answer));
+                    }
+                }
+
+                @Override
+                public void failure(RpcFailure cause) {
+                    // It is told again soon.
+                }
+            });
+        }
+    }
+
+    /** The answer to what {@code from} told: the own status, if it does not know what it must. */
+    private byte[] answer(NodeStatus status) {
+        boolean knowsAll = status.successions().equals(successions())
+                && status.catalogRevision() >= catalog.state().revision();
+        return knowsAll ? NOTHING : own().encode();
+    }
+
+    /** Takes what {@code from} told. */
+    private void heard(String from, NodeStatus status) {
+        if (!status.successions().equals(successions())) {
+            membership.successions(status.successions());
+        }
+        if (identities.isReplaced(from, status.nodeId())) {
+            return; // it is being told so
+        }
+        peers.heard(from, status);
+        if (!status.storageless() && status.clockMillis() != NodeStatus.NO_CLOCK) {
+            clock.heard(from, status.clockMillis());
+        }
+        catalog.heard(from, status.catalogRevision());
+        if (router.table() == null) {
+            return;
+        }
+        status.shards().forEach((id, shard) -> {
+            Configuration configuration = shard.configuration();
+            if (configuration != null && members.learn(id, configuration)) {
+                membership.membersChanged(id);
+            }
+            ShardRoute route = router.route(id);
+            if (!shard.leads()) {
+                membership.leaderless(from, id);
+                if (route != null
+                        && from.equals(route.leader())
+                        && shard.term() >= route.term()
+                        && !shards.containsKey(id)
+                        && route.forget(from)) {
+                    listener.leaderChanged(id, route.term(), null); // nobody may follow who would tell
+                }
+            }
+            if (route != null && shard.leads() && route.learn(shard.term(), from)) {
+                listener.leaderChanged(id, shard.term(), from);
+            }
+        });
+    }
+
+    /**
+     * Attaches a text to this node.
+     *
+     * @throws InvalidRequestException if there are too many
+     */
+    public void setAttribute(String name, String value, int most) {
+        if (!attributes.containsKey(name) && attributes.size() >= most) {
+            throw new InvalidRequestException(
+                    InvalidRequestException.Reason.INVALID_ARGUMENT,
+                    "attribute " + name + ": a node has at most " + most + " attributes");
+        }
+        attributes.put(name, value);
+    }
+}

@@ -1,0 +1,243 @@
+package io.elastickv.embedded.internal.node.membership;
+
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.LostMajority;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.base.Waiting;
+import io.elastickv.embedded.internal.node.control.ControlProtocol;
+import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
+import io.elastickv.embedded.internal.node.control.Survivors;
+import io.elastickv.embedded.internal.node.control.Survivors.GoOn;
+import io.elastickv.embedded.internal.node.control.Survivors.Replica;
+import io.elastickv.embedded.internal.node.replica.ShardMembers;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.raft.MemberId;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The way out when a majority of a group's replicas is lost: finds out what is left, and lets the most complete replica go on
+ * without the others. Only ever asked for by an operator. Thread-safe; its methods block.
+ *
+ * <p>Whether a majority is lost can only be told when every member that may have a replica was heard, or is said to be lost: the
+ * group may have moved to others since, without those that are left here.
+ */
+public final class LostMajorities {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LostMajorities.class);
+    private static final long PAUSE_MILLIS = 100;
+
+    /** A group without a majority: its newest members, and the most complete replica that is left. */
+    private record Group(
+            int id,
+            Configuration members,
+            Set<String> lost,
+            @Nullable String survivor,
+            @Nullable Replica left) {
+
+        LostMajority told() {
+            return new LostMajority(
+                    GroupName.of(id),
+                    List.copyOf(lost),
+                    Optional.ofNullable(survivor),
+                    left == null ? 0 : left.lastIndex(),
+                    left == null ? Instant.EPOCH : Instant.ofEpochMilli(left.millis()));
+        }
+    }
+
+    private final String self;
+    private final Membership membership;
+    private final Peers peers;
+    private final ControlProtocol control;
+    private final Runnable tellOthers;
+
+    /**
+     * Makes it.
+     *
+     * @param tellOthers has the other nodes told soon what is new here
+     */
+    public LostMajorities(
+            String self, Membership membership, Peers peers, ControlProtocol control, Runnable tellOthers) {
+        this.self = self;
+        this.membership = membership;
+        this.peers = peers;
+        this.control = control;
+        this.tellOthers = tellOthers;
+    }
+
+    /** See {@link io.elastickv.api.ClusterView#lostMajorities}. */
+    public List<LostMajority> find(Set<String> lostNodes, long deadlineNanos) {
+        check(lostNodes);
+        return ask(lostNodes, deadlineNanos).stream().map(Group::told).toList();
+    }
+
+    /** See {@link io.elastickv.api.ClusterAdmin#goOnWithout}. */
+    public List<LostMajority> goOnWithout(Set<String> lostNodes, long deadlineNanos) {
+        check(lostNodes);
+        List<Group> groups = ask(lostNodes, deadlineNanos);
+        List<LostMajority> told = groups.stream().map(Group::told).toList();
+        if (groups.isEmpty()) {
+            return told;
+        }
+        told.forEach(loss -> LOG.warn("node {}: an operator accepts a loss. {}", self, loss.loss()));
+        // First, so that none of them comes back in the middle of it.
+        membership.identities().giveUp(lostNodes);
+        tellOthers.run();
+        while (true) {
+            String problem = "";
+            for (Group group : groups) {
+                if (group.survivor != null) {
+                    problem = GroupName.of(group.id) + ": " + goOn(group.survivor, group, deadlineNanos);
+                }
+            }
+            if (problem.isEmpty()) {
+                return told;
+            }
+            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
+                throw new UnavailableException(problem + "; it goes on, call again to wait for it");
+            }
+            groups = ask(lostNodes, deadlineNanos);
+        }
+    }
+
+    private void check(Set<String> lostNodes) {
+        for (String node : lostNodes) {
+            String directory = membership.identities().nodeIdOf(node);
+            if (directory == null) {
+                throw invalid("lost node " + node + ": there is no such member");
+            }
+            if (node.equals(self) || directory.equals(peers.liveDirectory(node))) {
+                throw invalid(
+                        "lost node " + node + ": it is connected, so it is not lost. One that came back with an empty"
+                                + " directory need not be named");
+            }
+        }
+    }
+
+    private static InvalidRequestException invalid(String message) {
+        return new InvalidRequestException(InvalidRequestException.Reason.INVALID_ARGUMENT, message);
+    }
+
+    private String goOn(String survivor, Group group, long deadlineNanos) {
+        GoOn request = new GoOn(group.id, group.members.version());
+        Answer answer;
+        if (survivor.equals(self)) {
+            answer = membership.survivors().goOn(request);
+        } else {
+            byte[] bytes = control.ask(survivor, Survivors.METHOD_GO_ON, request.encode(), deadlineNanos);
+            answer = bytes == null ? null : ReplicaProtocol.answer(ByteBuffer.wrap(bytes));
+        }
+        return answer == null ? "node " + survivor + " does not answer" : answer.text();
+    }
+
+    /** The groups without a majority. */
+    private List<Group> ask(Set<String> lostNodes, long deadlineNanos) {
+        ClusterLayout layout = Objects.requireNonNull(membership.layout());
+        Map<String, List<Replica>> left = new TreeMap<>();
+        while (true) {
+            Set<String> unheard = new TreeSet<>();
+            for (Member member : layout.members()) {
+                String node = member.name();
+                if (!lostNodes.contains(node) && !left.containsKey(node)) {
+                    List<Replica> answer = left(node, deadlineNanos);
+                    if (answer == null) {
+                        unheard.add(node);
+                    } else {
+                        left.put(node, answer);
+                    }
+                }
+            }
+            if (unheard.isEmpty()) {
+                return lost(lostNodes, left);
+            }
+            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
+                throw new UnavailableException("nodes " + unheard
+                        + " do not answer, and may have what seems to be lost: start them, or name them as lost if"
+                        + " their data will never come back. Nodes of the first released version cannot answer: update"
+                        + " them");
+            }
+        }
+    }
+
+    private @Nullable List<Replica> left(String node, long deadlineNanos) {
+        if (node.equals(self)) {
+            return membership.survivors().left();
+        }
+        byte[] answer = control.ask(node, Survivors.METHOD_LEFT, new byte[0], deadlineNanos);
+        return answer == null ? null : Survivors.decode(answer);
+    }
+
+    private List<Group> lost(Set<String> lostNodes, Map<String, List<Replica>> left) {
+        Map<Integer, Configuration> newest = new TreeMap<>(membership.members().all());
+        left.values()
+                .forEach(all -> all.forEach(replica -> newest.merge(
+                        replica.group(),
+                        replica.committed(),
+                        (known, other) -> other.version() > known.version() ? other : known)));
+        List<Group> groups = new ArrayList<>();
+        newest.forEach((id, configuration) -> {
+            Set<String> lost = new TreeSet<>();
+            Set<String> forgetful = new TreeSet<>();
+            for (String voter : configuration.voters()) {
+                String node = MemberId.node(voter);
+                if (lostNodes.contains(node) || !isThere(voter)) {
+                    lost.add(node);
+                } else if (left.getOrDefault(node, List.of()).stream()
+                        .anyMatch(replica -> replica.group() == id && replica.forgetful())) {
+                    forgetful.add(node);
+                }
+            }
+            if (!canElect(configuration.voters().size(), lost.size(), forgetful.size())) {
+                lost.addAll(forgetful);
+                groups.add(survivor(id, configuration, lost, left));
+            }
+        });
+        return groups;
+    }
+
+    /**
+     * Whether a group can elect a leader, once its operators accept what was forgotten. That does not help if some are lost and
+     * others have forgotten: those that are lost may have had what is forgotten, so the others wait for them for ever.
+     */
+    public static boolean canElect(int voters, int lost, int forgetful) {
+        int quorum = voters / 2 + 1;
+        int there = voters - lost;
+        return voters == 0 || (there >= quorum && (there - forgetful >= quorum || forgetful > voters - quorum));
+    }
+
+    /** Whether the data directory that a member is in still stands for its node. */
+    private boolean isThere(String member) {
+        String nodeId = membership.identities().nodeIdOf(MemberId.node(member));
+        return nodeId != null && ShardMembers.isIn(member, nodeId);
+    }
+
+    private static Group survivor(int id, Configuration members, Set<String> lost, Map<String, List<Replica>> left) {
+        String survivor = null;
+        Replica best = null;
+        for (Map.Entry<String, List<Replica>> node : left.entrySet()) {
+            for (Replica replica : node.getValue()) {
+                if (replica.group() == id && replica.usable() && replica.isMoreCompleteThan(best)) {
+                    best = replica;
+                    survivor = node.getKey();
+                }
+            }
+        }
+        return new Group(id, members, lost, survivor, best);
+    }
+}

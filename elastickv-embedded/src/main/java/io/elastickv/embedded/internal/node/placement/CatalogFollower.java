@@ -1,0 +1,234 @@
+package io.elastickv.embedded.internal.node.placement;
+
+import io.elastickv.api.Automation;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.NodeInfo;
+import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.node.base.EventDispatcher;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.directory.CatalogFile;
+import io.elastickv.embedded.internal.node.membership.CatalogMirror;
+import io.elastickv.embedded.internal.node.membership.Membership;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.node.replica.ShardMembers;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
+import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.placement.plan.RelievedKey;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.routing.Claim;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.PeerAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets the node act on what the catalog says: who is a member, which shard owns which slots, who shall lead; and tells the
+ * application's listeners of operations. On the node's control thread.
+ */
+public final class CatalogFollower implements CatalogMirror.Listener {
+
+    private static final Logger LOG = LoggerFactory.getLogger(CatalogFollower.class);
+
+    private final String self;
+    private final Membership membership;
+    private final Router router;
+    private final ClusterChannel channel;
+    private final Peers peers;
+    private final Map<Integer, ShardHost> hosts;
+    private final EventDispatcher events;
+    private final Consumer<Boolean> released;
+    private volatile @Nullable CatalogFile file;
+    private long savedRevision;
+
+    /**
+     * Makes it.
+     *
+     * @param released told once the node, which stores data, is a member no more, and whether it was let go after a drain
+     */
+    CatalogFollower(NodeContext context, String self, Membership membership, Consumer<Boolean> released) {
+        this.self = self;
+        this.membership = membership;
+        this.router = context.router();
+        this.channel = context.channel();
+        this.peers = context.peers();
+        this.hosts = context.hosts();
+        this.events = context.events();
+        this.released = released;
+    }
+
+    /** Saves what it hears in this file from now on. */
+    void saveTo(CatalogFile other) {
+        file = other;
+    }
+
+    @Override
+    public void changed(CatalogState before, CatalogState after) {
+        router.learn(claims(after, membership.members()));
+        prefer(after);
+        relieve(after);
+        members(before, after);
+        tellOperations(before, after);
+        if (before.revision() > 0) {
+            decisions(before, after).forEach(events::fire);
+        }
+    }
+
+    /** What was decided that is no operation. */
+    static List<ClusterEvent> decisions(CatalogState before, CatalogState after) {
+        List<ClusterEvent> decisions = new ArrayList<>();
+        for (CatalogNode node : after.nodes().values()) {
+            CatalogNode earlier = before.nodes().get(node.name());
+            if (earlier == null) {
+                decisions.add(new ClusterEvent.MemberAdded(
+                        node.name(), node.toMember().address()));
+            } else if (earlier.lifecycle() != node.lifecycle()) {
+                decisions.add(new ClusterEvent.MemberLifecycleChanged(
+                        node.name(),
+                        NodeInfo.Lifecycle.valueOf(earlier.lifecycle().name()),
+                        NodeInfo.Lifecycle.valueOf(node.lifecycle().name())));
+            }
+        }
+        for (String node : before.nodes().keySet()) {
+            if (!after.nodes().containsKey(node)) {
+                decisions.add(new ClusterEvent.MemberRemoved(node));
+            }
+        }
+        if (before.settings().replicationFactor() != after.settings().replicationFactor()) {
+            decisions.add(new ClusterEvent.ReplicationFactorChanged(
+                    before.settings().replicationFactor(), after.settings().replicationFactor()));
+        }
+        if (before.settings().automation() != after.settings().automation()) {
+            decisions.add(new ClusterEvent.AutomationChanged(
+                    Automation.valueOf(before.settings().automation().name()),
+                    Automation.valueOf(after.settings().automation().name())));
+        }
+        return decisions;
+    }
+
+    /** Saves what was heard since the last call, if anything was; to be called every now and then, and at the end. */
+    void save(CatalogState state) {
+        CatalogFile present = file;
+        if (present != null && state.revision() > savedRevision) {
+            savedRevision = state.revision();
+            present.save(state);
+        }
+    }
+
+    /** Which shard owns what, by the catalog, and where its replicas are, by its group. */
+    public static List<Claim> claims(CatalogState state, ShardMembers members) {
+        List<Claim> claims = new ArrayList<>();
+        for (CatalogShard shard : state.shards().values()) {
+            Configuration known = members.of(shard.id());
+            claims.add(new Claim(
+                    shard.id(),
+                    shard.epoch(),
+                    List.of(shard.slots()),
+                    known == null ? List.of() : ShardMembers.nodes(known)));
+        }
+        return claims;
+    }
+
+    private void prefer(CatalogState after) {
+        hosts.values().forEach(host -> applyTo(host, after));
+    }
+
+    /** Reads of relieved keys go to all replicas, from every node. */
+    private void relieve(CatalogState after) {
+        for (CatalogShard shard : after.shards().values()) {
+            ShardRoute route = router.route(shard.id());
+            if (route != null) {
+                route.relieved(shard.relieved().stream().map(RelievedKey::key).collect(Collectors.toSet()));
+            }
+        }
+    }
+
+    /** Tells a replica here what the catalog wants of it, unless it has been told. */
+    void applyTo(ShardHost host, CatalogState state) {
+        if (!host.follows(state.revision())) {
+            return;
+        }
+        CatalogShard shard = state.group(host.group().groupId());
+        if (shard == null || shard.id() == Catalog.GROUP) {
+            return;
+        }
+        host.prefer(shard.preferredLeader());
+        if (state.settings().version() >= ClusterVersion.SECOND) {
+            host.loop().executeUnlessEnded(host.group()::allowQuiescence);
+        }
+        List<Bytes> relieved = shard.relieved().stream().map(RelievedKey::key).toList();
+        host.loop().executeUnlessEnded(() -> host.endpoint().relieve(relieved));
+    }
+
+    private void members(CatalogState before, CatalogState after) {
+        if (before.nodes().equals(after.nodes())) {
+            return;
+        }
+        List<Member> members =
+                after.nodes().values().stream().map(CatalogNode::toMember).toList();
+        ClusterLayout earlier = membership.layout();
+        ClusterLayout layout = membership.roster(new ClusterLayout.Roster(after.revision(), members));
+        if (layout == null) {
+            return;
+        }
+        peers.layout(layout);
+        for (CatalogNode node : after.nodes().values()) {
+            if (!before.nodes().containsKey(node.name())) {
+                if (before.revision() > 0) {
+                    LOG.info(
+                            "node {}: {} is a member of the cluster now, at {}",
+                            self,
+                            node.name(),
+                            node.host() + ":" + node.port());
+                }
+                if (!node.name().equals(self)) {
+                    channel.learnPeer(node.name(), new PeerAddress(node.host(), node.port()));
+                }
+            }
+        }
+        for (CatalogNode node : before.nodes().values()) {
+            if (!after.nodes().containsKey(node.name())) {
+                LOG.info("node {}: {} is a member of the cluster no more", self, node.name());
+                channel.forgetPeer(node.name());
+            }
+        }
+        // Not by the catalog's revisions: the first that a node hears after a start may be one without it.
+        Member was = earlier == null ? null : earlier.member(self).orElse(null);
+        if (was != null && layout.member(self).isEmpty()) {
+            released.accept(after.hasReleased(self, was.since()));
+        }
+    }
+
+    private void tellOperations(CatalogState before, CatalogState after) {
+        if (before.revision() == 0) {
+            return; // all of it is old
+        }
+        after.running().forEach((id, operation) -> {
+            if (id >= before.nextOperation()) {
+                events.fire(new ClusterEvent.OperationStarted(OperationInfos.of(operation)));
+            }
+        });
+        after.past().forEach(past -> {
+            boolean known = before.past().stream().anyMatch(one -> one.id() == past.id());
+            if (!known && past.id() >= before.nextOperation()) {
+                events.fire(new ClusterEvent.OperationStarted(OperationInfos.begun(past)));
+            }
+            if (!known) {
+                events.fire(new ClusterEvent.OperationEnded(OperationInfos.of(past)));
+            }
+        });
+    }
+}

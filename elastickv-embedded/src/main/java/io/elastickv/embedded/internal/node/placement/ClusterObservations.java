@@ -1,0 +1,133 @@
+package io.elastickv.embedded.internal.node.placement;
+
+import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.membership.Membership;
+import io.elastickv.embedded.internal.node.replica.ShardMembers;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.placement.driver.Observations;
+import io.elastickv.embedded.internal.placement.driver.ObservedNode;
+import io.elastickv.embedded.internal.placement.driver.ReplicaSet;
+import io.elastickv.embedded.internal.placement.plan.Loads;
+import io.elastickv.embedded.internal.placement.plan.ReplicaState;
+import io.elastickv.embedded.internal.raft.MemberId;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** What this node sees of the others, by gossip and by their reports. Thread-safe. */
+final class ClusterObservations implements Observations {
+
+    private final String self;
+    private final String zone;
+    private final ObservedNode.Address address;
+    private final Membership membership;
+    private final Router router;
+    private final Peers peers;
+    private final Reports reports;
+
+    ClusterObservations(NodeConfig config, Membership membership, Router router, Peers peers, Reports reports) {
+        this.self = config.name();
+        this.zone = config.zone();
+        this.address = new ObservedNode.Address(
+                config.address().host(), config.address().port());
+        this.membership = membership;
+        this.router = router;
+        this.peers = peers;
+        this.reports = reports;
+    }
+
+    @Override
+    public Map<Integer, ReplicaSet> members() {
+        Map<Integer, ReplicaSet> groups = new HashMap<>();
+        membership.members().all().forEach((group, configuration) -> {
+            ShardRoute route = router.route(group);
+            groups.put(
+                    group,
+                    new ReplicaSet(
+                            replicas(group, configuration),
+                            route == null ? null : route.leader(),
+                            configuration.version(),
+                            route == null ? 0 : route.term()));
+        });
+        return groups;
+    }
+
+    private List<ReplicaState> replicas(int group, Configuration configuration) {
+        Map<String, ReplicaState> byNode = new HashMap<>();
+        for (String voter : configuration.voters()) {
+            add(group, byNode, voter, true);
+        }
+        for (String learner : configuration.learners()) {
+            add(group, byNode, learner, false);
+        }
+        return new ArrayList<>(byNode.values());
+    }
+
+    /** One for each node: where a directory was lost there may be two, of which the one in the present directory counts. */
+    private void add(int group, Map<String, ReplicaState> byNode, String member, boolean voter) {
+        String node = MemberId.node(member);
+        String nodeId = membership.identities().nodeIdOf(node);
+        boolean lost = nodeId != null && !ShardMembers.isIn(member, nodeId);
+        if (lost && byNode.containsKey(node)) {
+            return;
+        }
+        byNode.put(node, new ReplicaState(node, voter, !lost && reports.caughtUp(node, group, voter)));
+    }
+
+    /** The nodes of a group's voters that can be reached, this one first. */
+    List<String> reachableReplicas(int group) {
+        Configuration known = membership.members().of(group);
+        return known == null
+                ? List.of()
+                : ShardMembers.nodes(known).stream()
+                        .filter(node -> node.equals(self) || peers.isUp(node))
+                        .sorted(Comparator.comparing(node -> !node.equals(self)))
+                        .toList();
+    }
+
+    @Override
+    public Map<Integer, Long> sizes() {
+        return reports.sizes();
+    }
+
+    @Override
+    public Map<String, ObservedNode> nodes() {
+        Map<String, ObservedNode> nodes = new HashMap<>();
+        ClusterLayout layout = membership.layout();
+        if (layout != null) {
+            for (Member member : layout.members()) {
+                String name = member.name();
+                String said = name.equals(self) ? zone : peers.zone(name);
+                nodes.put(
+                        name,
+                        new ObservedNode(
+                                peers.isUp(name) && said != null, // or it would be taken for one in no zone
+                                peers.sinceMillis(name),
+                                said == null ? "" : said,
+                                reports.freeBytes(name),
+                                // A node may be started elsewhere as long as it is alone; who joins must find it there.
+                                layout.members().size() == 1 && name.equals(self) ? address : null));
+            }
+        }
+        return nodes;
+    }
+
+    @Override
+    public int versionOf(Set<String> nodes) {
+        return nodes.stream().mapToInt(peers::version).min().orElse(ClusterVersion.FIRST);
+    }
+
+    @Override
+    public Loads loads() {
+        return reports.loads();
+    }
+}

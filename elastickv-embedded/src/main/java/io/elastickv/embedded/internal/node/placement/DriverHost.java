@@ -1,0 +1,278 @@
+package io.elastickv.embedded.internal.node.placement;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.PlanInfo;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Answer.State;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.SteadyClock;
+import io.elastickv.embedded.internal.node.membership.CatalogMirror;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.CatalogException;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.driver.DryRun;
+import io.elastickv.embedded.internal.placement.driver.Observations;
+import io.elastickv.embedded.internal.placement.driver.PlacementDriver;
+import io.elastickv.embedded.internal.placement.driver.RefusedException;
+import io.elastickv.embedded.internal.placement.driver.Request;
+import io.elastickv.embedded.internal.placement.driver.ScalingRunner;
+import io.elastickv.embedded.internal.placement.plan.Automation;
+import io.elastickv.embedded.internal.placement.plan.Plan;
+import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.transport.PeerAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the placement's driver while this node leads the catalog, and answers what is asked of it, on one thread of its own.
+ * Thread-safe.
+ */
+final class DriverHost implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DriverHost.class);
+    private static final long ROUND_MILLIS = 200;
+    private static final long SCALING_MILLIS = 1_000;
+    private static final long LATE_NANOS = 3_000_000_000L;
+
+    private final String self;
+    private final boolean drives;
+    private final Map<Integer, ShardHost> hosts;
+    private final PlacementDriver driver;
+    private final CatalogMirror mirror;
+    private final Reports reports;
+    private final Runnable tellOthers;
+    private final SteadyClock clock;
+    private final ScheduledExecutorService thread;
+    private final @Nullable ScalingRunner scaling;
+    private final Observations observations;
+    private boolean leading;
+    private long scaledMillis;
+
+    /**
+     * Does nothing yet.
+     *
+     * @param clock in milliseconds since 1970
+     * @param observations what the driver sees
+     * @param scaling decides about nodes; null if nobody does
+     * @param tellOthers tells the other nodes that there is a later revision
+     */
+    DriverHost(
+            NodeContext context,
+            SteadyClock clock,
+            PlacementDriver driver,
+            Observations observations,
+            @Nullable ScalingRunner scaling,
+            CatalogMirror mirror,
+            Reports reports,
+            ScheduledExecutorService thread,
+            Runnable tellOthers) {
+        NodeConfig config = context.config();
+        this.self = config.name();
+        this.drives = config.driving().on();
+        this.clock = clock;
+        this.hosts = context.hosts();
+        this.driver = driver;
+        this.observations = observations;
+        this.scaling = scaling;
+        this.mirror = mirror;
+        this.reports = reports;
+        this.thread = thread;
+        this.tellOthers = tellOthers;
+        context.channel().rpc().register(AdminProtocol.METHOD_ADMIN, (from, payload, responder) -> {
+            CompletableFuture<Void> unused = answer(AdminProtocol.Request.decode(payload))
+                    .thenAccept(answer -> responder.reply(AdminProtocol.encode(answer)));
+        });
+    }
+
+    /** Begins; once. */
+    void start() {
+        ScheduledFuture<?> unused =
+                thread.scheduleWithFixedDelay(this::round, ROUND_MILLIS, ROUND_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private boolean leads() {
+        ShardHost host = hosts.get(Catalog.GROUP);
+        boolean leads = host != null && host.group().status().role() == Role.LEADER;
+        if (leads != leading) {
+            leading = leads;
+            driver.forget();
+            reports.forget();
+            if (scaling != null) {
+                scaling.forget();
+            }
+            if (leads) {
+                LOG.debug("node {} drives the placement from now on", self);
+            }
+        }
+        return leads;
+    }
+
+    private void round() {
+        try {
+            if (!leads()) {
+                return;
+            }
+            driver.raiseVersion(clock.getAsLong());
+            publish();
+            if (drives && driver.isDue(clock.getAsLong())) {
+                driver.round(clock.getAsLong());
+                publish();
+                scale();
+            }
+        } catch (CatalogException e) {
+            LOG.debug("node {}: a round of the placement was not finished: {}", self, e.getMessage());
+        } catch (RuntimeException | Error e) {
+            LOG.error("node {}: a round of the placement failed; it begins anew", self, e);
+            driver.forget();
+        }
+    }
+
+    /** Asks for nodes, or lets some drain, if that is wanted. */
+    private void scale() throws CatalogException {
+        long now = clock.getAsLong();
+        if (scaling == null || now - scaledMillis < SCALING_MILLIS) {
+            return;
+        }
+        scaledMillis = now;
+        scaling.look(
+                driver.state(),
+                past -> driver.hasJustEnded(past, now),
+                observations.nodes(),
+                reports.opsPerSecond(),
+                node -> driver.request(new Request.Drain(node), now),
+                now);
+        publish();
+    }
+
+    /** Tells of what is durable; a driver that is unsure has forgotten it. */
+    private void publish() {
+        CatalogState state = driver.state();
+        if (state.revision() > 0 && mirror.adopt(state)) {
+            tellOthers.run();
+        }
+    }
+
+    /** Answers a request; the answer comes later. */
+    CompletableFuture<Answer> answer(AdminProtocol.Request request) {
+        CompletableFuture<Answer> future = new CompletableFuture<>();
+        long lateNanos = System.nanoTime() + LATE_NANOS;
+        try {
+            thread.execute(() -> {
+                if (System.nanoTime() - lateNanos > 0) {
+                    future.complete(Answer.later("the driver is busy"));
+                    return;
+                }
+                future.complete(carryOut(request));
+            });
+        } catch (RejectedExecutionException e) {
+            future.complete(Answer.noLeader("the node is closing"));
+        }
+        return future;
+    }
+
+    private Answer carryOut(AdminProtocol.Request request) {
+        try {
+            if (!leads()) {
+                return Answer.noLeader("");
+            }
+            return switch (request.kind()) {
+                case LOADS -> new Answer(State.DONE, "", Bytes.copyOf(reports.encode()));
+                case PLAN -> new Answer(State.DONE, "", Bytes.copyOf(PlanMessages.encode(plan())));
+                default -> decide(request);
+            };
+        } catch (RefusedException e) {
+            return new Answer(e.isPassing() ? State.LATER : State.REFUSED, String.valueOf(e.getMessage()));
+        } catch (IllegalArgumentException e) {
+            return Answer.refused(String.valueOf(e.getMessage()));
+        } catch (CatalogException e) {
+            return Answer.later(String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            LOG.error("node {}: {} failed", self, request, e);
+            driver.forget();
+            return Answer.later(String.valueOf(e));
+        }
+    }
+
+    private Answer decide(AdminProtocol.Request request) throws RefusedException, CatalogException {
+        long operation = driver.request(decode(request), clock.getAsLong());
+        publish();
+        byte[] body = switch (request.kind()) {
+            case JOIN -> driver.state().since(CatalogState.EMPTY).encode();
+            case DRAIN -> ByteWriter.encode(out -> out.putLong(driver.state().revision()));
+            default -> new byte[0];
+        };
+        return new Answer(State.DONE, Long.toString(operation), Bytes.copyOf(body));
+    }
+
+    private static Request decode(AdminProtocol.Request request) {
+        List<String> given = request.arguments();
+        return switch (request.kind()) {
+            case JOIN -> {
+                PeerAddress address = PeerAddress.parse(given.get(2));
+                // Nodes of the first released version do not say theirs.
+                int version = given.size() > 4 ? number(given.get(4)) : ClusterVersion.FIRST;
+                yield new Request.Join(
+                        given.get(0), address.host(), address.port(), given.get(1), given.get(3), version);
+            }
+            case DRAIN -> new Request.Drain(given.get(0));
+            case STAY -> new Request.Stay(given.get(0));
+            case REPLICATION -> new Request.SetReplicationFactor(number(given.get(0)));
+            case AUTOMATION -> new Request.SetAutomation(Automation.valueOf(given.get(0)));
+            case SPLIT -> new Request.Split(number(given.get(0)), number(given.get(1)));
+            case MERGE -> new Request.Merge(number(given.get(0)), number(given.get(1)));
+            case MOVE -> new Request.Move(number(given.get(0)), given.get(1), given.get(2));
+            case TRANSFER -> new Request.Transfer(number(given.get(0)), given.get(1));
+            case PLAN, LOADS -> throw new IllegalArgumentException(request.kind() + " changes nothing");
+        };
+    }
+
+    private static int number(String text) {
+        return Integer.parseInt(text);
+    }
+
+    private PlanInfo plan() throws CatalogException {
+        DryRun run = driver.plan(clock.getAsLong());
+        List<Plan.Step> steps = new ArrayList<>(run.catalog().operations());
+        steps.addAll(run.shards().operations());
+        // Of the catalog's own group what matters: why it lacks a replica, or keeps a node from leaving.
+        Stream<Plan.NotDone> notDone = Stream.concat(
+                run.catalog().notDone().stream().filter(not -> not.rule().isRepair()), run.shards().notDone().stream());
+        return new PlanInfo(
+                steps.stream().map(OperationInfos::of).toList(),
+                notDone.map(not -> new PlanInfo.NotDone(
+                                not.rule().name(),
+                                not.subject().equals("shard " + Catalog.GROUP) ? "the catalog" : not.subject(),
+                                not.reason(),
+                                not.count()))
+                        .toList(),
+                run.shards().summary(),
+                io.elastickv.api.Automation.valueOf(
+                        driver.state().settings().automation().name()));
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+        try {
+            if (!thread.awaitTermination(2, TimeUnit.SECONDS)) {
+                LOG.warn("node {}: the driver of the placement does not end", self);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.elastickv.embedded.internal.node.placement;
+
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.node.directory.Hello;
+import io.elastickv.embedded.internal.node.directory.Identities;
+import io.elastickv.embedded.internal.node.membership.CatalogMirror;
+import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
+import io.elastickv.embedded.internal.node.membership.Membership;
+import io.elastickv.embedded.internal.node.placement.AdminProtocol.Kind;
+import io.elastickv.embedded.internal.node.placement.AdminProtocol.Request;
+import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
+import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * Lets nodes into the cluster on behalf of its catalog: any member can be asked, and asks the one that leads the catalog.
+ * Thread-safe.
+ */
+final class JoinServer {
+
+    private static final long TIMEOUT_NANOS = 3_000_000_000L;
+
+    private final AdminClient admin;
+    private final CatalogMirror catalog;
+    private final Membership membership;
+    private final Executor blocking;
+
+    JoinServer(AdminClient admin, CatalogMirror catalog, Membership membership, Executor blocking) {
+        this.admin = admin;
+        this.catalog = catalog;
+        this.membership = membership;
+        this.blocking = blocking;
+    }
+
+    /** Answers a node that wants to be let in; at once, the answer comes later. */
+    void answer(Join join, Consumer<Answer> answer) {
+        // A member that lost its directory is taken for itself, as when it comes back with the seeds.
+        Hello asMember = new Hello(join.name(), join.nodeId(), false, join.address(), 1, 1, List.of(), null);
+        membership.greet(asMember, () -> blocking.execute(() -> answer.accept(answer(join))));
+    }
+
+    private Answer answer(Join join) {
+        ClusterLayout known = membership.layout();
+        if (known == null) {
+            return Answer.later("the cluster has not formed yet");
+        }
+        if (known.member(join.name()).isPresent()
+                && known.knows(join.name(), join.nodeId())
+                && !join.nodeId().equals(known.nodeIdOf(join.name()))) {
+            return Answer.refused(Identities.replaced(known, join.name(), join.nodeId()));
+        }
+        if (join.nodeId().equals(known.nodeIdOf(join.name()))) {
+            return Answer.done(known.toText());
+        }
+        Member member = known.member(join.name()).orElse(null);
+        if (member != null && !member.isAt(join.address())) {
+            return Answer.refused("there is a member named " + join.name() + " at " + member.address()
+                    + ": give this node another name, or drain that one first");
+        }
+        if (member != null) {
+            return Answer.later("the cluster knows node " + join.name()
+                    + " with another data directory, and has not noticed yet that" + " it is gone");
+        }
+        Request request = new Request(
+                Kind.JOIN,
+                List.of(
+                        join.name(),
+                        join.nodeId(),
+                        join.address().toString(),
+                        join.zone(),
+                        Integer.toString(join.version())));
+        Answer answer = admin.attempt(request, System.nanoTime() + TIMEOUT_NANOS);
+        if (answer == null) {
+            return Answer.later("the catalog has no leader that answers");
+        }
+        return switch (answer.state()) {
+            case DONE -> joined(known, answer);
+            case REFUSED -> Answer.refused(answer.text());
+            case LATER, NO_LEADER -> Answer.later(answer.text());
+        };
+    }
+
+    private Answer joined(ClusterLayout known, Answer answer) {
+        CatalogState state =
+                CatalogState.EMPTY.apply(CatalogDelta.decode(answer.body().toByteArray()));
+        catalog.adopt(state);
+        ClusterLayout.Roster roster = new ClusterLayout.Roster(
+                state.revision(),
+                state.nodes().values().stream().map(CatalogNode::toMember).toList());
+        return Answer.done(known.with(roster).toText());
+    }
+}

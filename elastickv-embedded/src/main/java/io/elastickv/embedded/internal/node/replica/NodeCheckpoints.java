@@ -1,0 +1,149 @@
+package io.elastickv.embedded.internal.node.replica;
+
+import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.base.DutyCycle;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
+import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
+import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotFetcher;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotServer;
+import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.transport.ClusterChannel;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** All that a node does about checkpoints: has them made, lets others read them, and reads those of others. Thread-safe. */
+public final class NodeCheckpoints {
+
+    public static final long POLL_MILLIS = 100;
+    private static final Logger LOG = LoggerFactory.getLogger(NodeCheckpoints.class);
+    private static final long WARN_NANOS = 10_000_000_000L;
+
+    private final NodeConfig config;
+    private final NodeLog log;
+    private final NodeThreads threads;
+    private final Map<Integer, ShardHost> shards;
+    private final CheckpointMetrics figures = new CheckpointMetrics();
+    private final DutyCycle pace = DutyCycle.steady();
+    private final SnapshotFetcher fetcher;
+    private final SnapshotServer server;
+    private final Checkpointer checkpointer;
+    private long warnAtNanos = System.nanoTime();
+
+    public NodeCheckpoints(
+            NodeConfig config,
+            NodeLog log,
+            ClusterChannel channel,
+            NodeThreads threads,
+            Map<Integer, ShardHost> shards) {
+        this.config = config;
+        if (config.acceptMemoryLoss()) {
+            warnAtNanos += WARN_NANOS; // most often they have a leader by then
+        }
+        this.log = log;
+        this.threads = threads;
+        this.shards = shards;
+        this.fetcher = new SnapshotFetcher(channel.rpc()::call, threads::after, System::nanoTime);
+        this.checkpointer = new Checkpointer(
+                log,
+                () -> shards.values().stream().map(ShardHost::group).toList(),
+                config.checkpoints(),
+                pace,
+                threads.background(),
+                () -> threads.control(this::poll),
+                System::nanoTime);
+        this.server = new SnapshotServer(
+                group -> {
+                    ShardHost host = shards.get(group);
+                    return host == null ? null : host.checkpoints();
+                },
+                checkpointer::request,
+                threads.serving(),
+                threads::after,
+                System::nanoTime,
+                config.snapshotBytesPerSecond(),
+                figures);
+        server.register(channel.rpc()::register);
+    }
+
+    ShardCheckpoints of(int group, ShardStateMachine machine, CheckpointDirectory directory) {
+        return new ShardCheckpoints(
+                group,
+                machine,
+                directory,
+                fetcher,
+                threads.background(),
+                config.checkpoints().retained(),
+                pace,
+                figures,
+                System::nanoTime);
+    }
+
+    public CheckpointMetrics figures() {
+        return figures;
+    }
+
+    /** See {@link Checkpointer#spare}; groups that must not have one before what they split off is safe are spared anyway. */
+    public void spare(IntPredicate byOthers) {
+        checkpointer.spare(group -> byOthers.test(group) || hasUnsafeChildren(group));
+    }
+
+    private boolean hasUnsafeChildren(int group) {
+        ShardHost host = shards.get(group);
+        return host != null && !host.stateMachine().unsafeChildren().isEmpty();
+    }
+
+    /** Has a checkpoint of {@code group} made soon, unless that is going on. */
+    public void require(int group) {
+        if (!checkpointer.attendsTo(group)) {
+            checkpointer.requestUnhurried(group);
+        }
+    }
+
+    /** Begins nothing more. */
+    public void close() {
+        checkpointer.close();
+    }
+
+    /** Does what is due; every {@value #POLL_MILLIS} ms, by one thread at a time. */
+    public void poll() {
+        checkpointer.poll();
+        server.expireLeases();
+        warn();
+    }
+
+    private void warn() {
+        long now = System.nanoTime();
+        if (now - warnAtNanos < 0 || !log.memoryLost()) {
+            return;
+        }
+        warnAtNanos = now + WARN_NANOS;
+        List<String> waiting = shards.values().stream()
+                .map(ShardHost::group)
+                .filter(group -> group.status().memoryLost())
+                .map(group -> GroupName.of(group.groupId()))
+                .sorted()
+                .toList();
+        if (!waiting.isEmpty()) {
+            LOG.warn(
+                    "node {}: its machine lost its memory, and with it perhaps what was acknowledged"
+                            + " (Durability.MEMORY). {} {}",
+                    config.name(),
+                    waiting,
+                    config.acceptMemoryLoss()
+                            ? "can elect no leader although that is accepted: nodes that are down may have what is"
+                                    + " missing. Start them, or let the cluster go on without them"
+                                    + " (ClusterAdmin.goOnWithout)"
+                            : "take part in no election before they have got it back from their leaders. If all"
+                                    + " machines of the cluster lost their memory there is no such leader: start all"
+                                    + " nodes with acceptMemoryLoss(), once");
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package io.elastickv.embedded.internal.node.replica;
+
+import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
+import io.elastickv.embedded.internal.node.directory.LeaseMark;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.GroupListener;
+import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.core.LeaseTimes;
+import io.elastickv.embedded.internal.raft.core.RaftConfig;
+import io.elastickv.embedded.internal.raft.core.RaftCore;
+import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.transport.ClusterChannel;
+import java.nio.file.Path;
+import java.util.SplittableRandom;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+
+/** What a node of the network makes its replicas of. */
+public record NodeParts(
+        NodeConfig config,
+        NodeDirectory directory,
+        NodeLog log,
+        ClusterChannel channel,
+        IntFunction<EventLoop> loopOf,
+        GroupListener listener,
+        NodeThreads threads,
+        NodeCheckpoints checkpoints)
+        implements ReplicaParts {
+
+    private static final long LEAST_CACHE_BYTES = 64L << 10;
+
+    @Override
+    public NodeFiles files() {
+        return directory.files();
+    }
+
+    @Override
+    public Path checkpoints(int group) {
+        return directory.checkpoints(group);
+    }
+
+    @Override
+    public boolean acceptMemoryLoss() {
+        return config.acceptMemoryLoss();
+    }
+
+    @Override
+    public ShardStateMachine machine(ShardBirth birth) {
+        return birth.newMachine(config.engine());
+    }
+
+    @Override
+    public ShardCheckpoints checkpoints(int group, ShardStateMachine machine, CheckpointDirectory kept) {
+        return checkpoints.of(group, machine, kept);
+    }
+
+    @Override
+    public ShardHost assemble(
+            ShardFactory.Request request,
+            int replicasHere,
+            ShardStateMachine machine,
+            ShardCheckpoints own,
+            ShardRecovery.Recovered recovered) {
+        ShardBirth birth = request.birth();
+        int id = birth.shard();
+        GroupFrames frames = new GroupFrames(request.memberId());
+        RaftCore core = new RaftCore(
+                raftConfig(request.memberId(), birth, replicasHere),
+                recovered.restored(),
+                System.nanoTime(),
+                config.wallMillis().getAsLong(),
+                new SplittableRandom());
+        ReplicaGroup group = new ReplicaGroup(
+                loopOf.apply(id),
+                core,
+                log.group(id),
+                (peer, groupId, message) ->
+                        channel.sendGroup(frames.nodeOf(peer), groupId, frames.frame(peer, message)),
+                machine,
+                own,
+                listener,
+                birth.preferredLeader(),
+                recovered.start());
+        if (config.leaseReads()) {
+            group.useLeases(System::nanoTime);
+        }
+        return new ShardHost(
+                request, frames, group, machine, own, new ShardEndpoint(group, machine, threads.readers()));
+    }
+
+    private RaftConfig raftConfig(String memberId, ShardBirth birth, int replicasHere) {
+        RaftConfig defaults = RaftConfig.of(memberId);
+        long electionNanos = config.electionTimeout().toNanos();
+        long heartbeatNanos = Math.max(10_000_000L, electionNanos / 10);
+        // Heartbeats renew it, even if one is lost; and nobody waits for long after a crash.
+        LeaseTimes leases = config.leaseReads()
+                ? new LeaseTimes(
+                        Math.min(3 * heartbeatNanos, LeaseMark.LONGEST_LEASE_NANOS), LeaseMark.LONGEST_LEASE_NANOS)
+                : LeaseTimes.NONE;
+        return new RaftConfig(
+                defaults.self(),
+                electionNanos,
+                heartbeatNanos,
+                defaults.maxEntriesPerAppend(),
+                defaults.maxBytesPerAppend(),
+                defaults.maxInFlightAppends(),
+                MemoryLimits.HERE.inFlightBytes(),
+                defaults.maxUncommittedEntries(),
+                MemoryLimits.HERE.uncommittedBytes(),
+                // Followers further behind are sent what the log has.
+                Math.max(LEAST_CACHE_BYTES, MemoryLimits.HERE.cachedBytes() / replicasHere),
+                birth.preferredLeader().equals(config.name()) ? memberId : null,
+                leases);
+    }
+
+    @Override
+    public void inParallel(int tasks, Consumer<Executor> work) {
+        AtomicInteger next = new AtomicInteger();
+        ExecutorService pool = Executors.newFixedThreadPool(tasks, task -> {
+            Thread thread = new Thread(task, "elastickv-" + config.name() + "-recovery-" + next.getAndIncrement());
+            thread.setDaemon(true);
+            return thread;
+        });
+        try {
+            work.accept(pool);
+        } finally {
+            pool.shutdown();
+            awaitEnd(pool);
+        }
+    }
+
+    private static void awaitEnd(ExecutorService pool) {
+        try {
+            pool.awaitTermination(1, TimeUnit.SECONDS); // nothing is left to be done, the threads only have to go
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

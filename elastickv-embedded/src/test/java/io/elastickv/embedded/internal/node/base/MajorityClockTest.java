@@ -1,0 +1,76 @@
+package io.elastickv.embedded.internal.node.base;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class MajorityClockTest {
+
+    private static final long HOUR = 3_600_000;
+    private static final long NOW = 500 * HOUR;
+
+    private final AtomicLong own = new AtomicLong(NOW);
+    private final AtomicLong steady = new AtomicLong(7);
+    private final MajorityClock clock = new MajorityClock(own::get, steady::get);
+
+    @Test
+    void aNodeOnItsOwnHasOnlyItsClock() {
+        own.set(NOW + HOUR);
+        assertThat(clock.getAsLong()).isEqualTo(NOW + HOUR);
+    }
+
+    @Test
+    void oneWrongClockOfThreeCountsForNothing() {
+        clock.heard("n2", NOW + 5);
+        clock.heard("n3", NOW - 5);
+        assertThat(clock.getAsLong()).isEqualTo(NOW);
+        own.set(NOW + HOUR);
+        assertThat(clock.getAsLong()).isEqualTo(NOW + 5);
+        own.set(NOW - HOUR);
+        assertThat(clock.getAsLong()).isEqualTo(NOW - 5);
+
+        own.set(NOW);
+        clock.heard("n3", NOW + HOUR);
+        assertThat(clock.getAsLong()).isEqualTo(NOW);
+        clock.heard("n3", NOW - HOUR);
+        assertThat(clock.getAsLong()).isEqualTo(NOW);
+    }
+
+    @Test
+    void theTimeGoesOnWhileTheOwnClockIsWrong() {
+        clock.heard("n2", NOW);
+        clock.heard("n3", NOW);
+        own.set(NOW + HOUR);
+        steady.addAndGet(250);
+        assertThat(clock.getAsLong()).isEqualTo(NOW + 250);
+    }
+
+    @Test
+    void ordinaryDifferencesAreLeftAlone() {
+        clock.heard("n2", NOW - 900);
+        clock.heard("n3", NOW - 800);
+        assertThat(clock.getAsLong()).isEqualTo(NOW);
+    }
+
+    /** Nobody knows which one is right; the keys live on then. */
+    @Test
+    void ofTwoClocksTheEarlierOneCounts() {
+        clock.heard("n2", NOW + HOUR);
+        assertThat(clock.getAsLong()).isEqualTo(NOW);
+        clock.heard("n2", NOW - HOUR);
+        assertThat(clock.getAsLong()).isEqualTo(NOW - HOUR);
+        clock.lost("n2");
+        assertThat(clock.getAsLong()).isEqualTo(NOW);
+    }
+
+    @Test
+    void twoWrongClocksOfFiveCountForNothing() {
+        clock.heard("n2", NOW + HOUR);
+        clock.heard("n3", NOW + 1);
+        clock.heard("n4", NOW + 2);
+        clock.heard("n5", NOW + 3);
+        own.set(NOW + 2 * HOUR);
+        assertThat(clock.getAsLong()).isEqualTo(NOW + 3);
+    }
+}

@@ -1,0 +1,49 @@
+package io.elastickv.embedded.internal.node.base;
+
+import io.elastickv.embedded.Durability;
+import io.elastickv.embedded.LoadSpreading;
+import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.internal.transport.LinkFilter;
+import io.elastickv.embedded.internal.transport.PeerAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/** Settings for tests of a node's parts. */
+public final class NodeConfigs {
+
+    private NodeConfigs() {}
+
+    /** A node that is a whole cluster, with its data in {@code directory}; nothing in it moves by itself. */
+    public static NodeConfig of(String name, Path directory, StorageEngine storage) {
+        return new NodeConfig(
+                name,
+                new PeerAddress("127.0.0.1", 1),
+                List.of(),
+                List.of(),
+                "",
+                directory,
+                1,
+                1,
+                Durability.FSYNC,
+                storage,
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(1),
+                false,
+                1,
+                10,
+                1_000,
+                null,
+                false,
+                1 << 20,
+                CheckpointPolicy.DEFAULT,
+                NodeConfig.DEFAULT_SNAPSHOT_BYTES_PER_SECOND,
+                1_000,
+                LoadSpreading.WHEN_SATURATED,
+                NodeConfig.Driving.OFF,
+                null,
+                0,
+                LinkFilter.OPEN,
+                System::currentTimeMillis);
+    }
+}

@@ -1,0 +1,100 @@
+package io.elastickv.embedded.internal.node.base;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+@Timeout(30)
+class NodeThreadsTest {
+
+    private static final Logger LOGGER = (Logger) LoggerFactory.getLogger(NodeThreads.class);
+
+    @TempDir
+    private Path directory;
+
+    private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
+    private final NodeThreads threads = new NodeThreads("n1", () -> false);
+
+    @BeforeEach
+    void listen() {
+        logged.list = new CopyOnWriteArrayList<>();
+        logged.start();
+        LOGGER.addAppender(logged);
+    }
+
+    @AfterEach
+    void end() {
+        LOGGER.detachAppender(logged);
+        threads.close();
+    }
+
+    @Test
+    void aTaskThatIsInterruptedInTheMiddleOfAFileByTheCloseIsNoError() throws Exception {
+        CountDownLatch begun = new CountDownLatch(1);
+        AtomicReference<Throwable> failure = new AtomicReference<>();
+        threads.control(() -> {
+            begun.countDown();
+            try (FileChannel file =
+                    FileChannel.open(directory.resolve("file"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+                while (true) {
+                    file.write(ByteBuffer.allocate(100), 0);
+                }
+            } catch (IOException e) {
+                failure.set(e);
+                throw new UncheckedIOException(e);
+            }
+        });
+        begun.await();
+        threads.close();
+        assertThat(failure.get()).isInstanceOf(ClosedByInterruptException.class);
+        assertThat(logged.list).noneMatch(event -> event.getLevel().isGreaterOrEqual(Level.WARN));
+    }
+
+    @Test
+    void aTaskThatFailsOtherwiseIsAnErrorAndThoseAfterItAreRun() throws Exception {
+        CountDownLatch after = new CountDownLatch(1);
+        threads.control(() -> {
+            throw new UncheckedIOException(new IOException("disk"));
+        });
+        threads.control(after::countDown);
+        after.await();
+        assertThat(logged.list).singleElement().satisfies(event -> {
+            assertThat(event.getLevel()).isEqualTo(Level.ERROR);
+            assertThat(event.getThrowableProxy().getMessage()).contains("disk");
+        });
+    }
+
+    @Test
+    void whatHasNothingLeftToDoIsNotRunAgain() throws Exception {
+        AtomicInteger runs = new AtomicInteger();
+        CountDownLatch after = new CountDownLatch(1);
+        threads.soonAndWhile(1, () -> {
+            if (runs.incrementAndGet() == 3) {
+                threads.after(50_000_000, after::countDown);
+            }
+            return runs.get() < 3;
+        });
+        after.await();
+        assertThat(runs).hasValue(3);
+    }
+}

@@ -1,0 +1,68 @@
+package io.elastickv.embedded.internal.node.base;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class PatientClockTest {
+
+    private static final long HOUR = 3_600_000;
+    private static final long BEGIN = 500 * HOUR;
+
+    private final AtomicLong steady = new AtomicLong(7);
+    private final AtomicLong error = new AtomicLong();
+    private final PatientClock clock = new PatientClock(() -> now() + error.get(), steady::get);
+
+    /** What the time really is. */
+    private long now() {
+        return BEGIN + steady.get();
+    }
+
+    private void pass(long millis) {
+        steady.addAndGet(millis);
+    }
+
+    @Test
+    void aJumpAheadThatIsTakenBackNeverWas() {
+        error.set(HOUR);
+        assertThat(clock.getAsLong()).isEqualTo(now());
+        pass(3_000);
+        assertThat(clock.getAsLong()).isEqualTo(now());
+        error.set(0);
+        assertThat(clock.getAsLong()).isEqualTo(now());
+        pass(9_000);
+        error.set(HOUR);
+        assertThat(clock.getAsLong()).as("another one is another one").isEqualTo(now());
+    }
+
+    @Test
+    void aJumpAheadThatLastsIsBelieved() {
+        error.set(HOUR);
+        assertThat(clock.getAsLong()).isEqualTo(now());
+        pass(9_999);
+        assertThat(clock.getAsLong()).isEqualTo(now());
+        pass(1);
+        assertThat(clock.getAsLong()).isEqualTo(now() + HOUR);
+        pass(1);
+        assertThat(clock.getAsLong()).isEqualTo(now() + HOUR);
+    }
+
+    @Test
+    void aClockThatIsSetBackOrByLittleIsBelievedAtOnce() {
+        error.set(-HOUR);
+        assertThat(clock.getAsLong()).isEqualTo(now() - HOUR);
+        error.addAndGet(59_000);
+        assertThat(clock.getAsLong()).isEqualTo(now() - HOUR + 59_000);
+    }
+
+    /** However long it takes: an hour in a year is an ordinary clock. */
+    @Test
+    void aClockMayDrift() {
+        for (int i = 0; i < 10_000; i++) {
+            pass(60_000);
+            error.addAndGet(500);
+            assertThat(clock.getAsLong()).isEqualTo(now() + error.get());
+        }
+    }
+}

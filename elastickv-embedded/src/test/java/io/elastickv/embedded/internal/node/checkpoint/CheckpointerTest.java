@@ -1,0 +1,121 @@
+package io.elastickv.embedded.internal.node.checkpoint;
+
+import static io.elastickv.embedded.internal.node.SplitCluster.nodes;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
+import io.elastickv.embedded.internal.node.base.DutyCycle;
+import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Who gets its checkpoint next, and in what hurry: beside the one of a real node, which has nothing to do. */
+class CheckpointerTest {
+
+    private static final long WORK_NANOS = 10_000_000;
+
+    private final LocalCluster cluster =
+            LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady();
+    private final BlockingQueue<Runnable> writes = new LinkedBlockingQueue<>();
+    private long now;
+    private long slept;
+    private final DutyCycle pace = new DutyCycle(() -> now, nanos -> slept += nanos);
+    private List<ReplicaGroup> groups = List.of();
+    private Checkpointer checkpointer;
+
+    @BeforeEach
+    void open() {
+        EmbeddedNode node = nodes(cluster).get(0);
+        groups = List.of(group(node, 0), group(node, 1));
+        // What has applied nothing has no state to be written.
+        Awaitility.await()
+                .until(() -> groups.stream().allMatch(group -> group.status().appliedIndex() > 0));
+        checkpointer = new Checkpointer(
+                Objects.requireNonNull(node.storage()).log(),
+                () -> groups,
+                CheckpointPolicy.DEFAULT,
+                pace,
+                writes::add,
+                () -> {},
+                System::nanoTime);
+    }
+
+    @AfterEach
+    void close() {
+        checkpointer.close();
+        cluster.close();
+    }
+
+    private static ReplicaGroup group(EmbeddedNode node, int shard) {
+        return Objects.requireNonNull(node.hosts().get(shard)).group();
+    }
+
+    /** How many times as long as its work a pause of the background is now. */
+    private long pauses() {
+        slept = 0;
+        Runnable step = pace.begin();
+        now += WORK_NANOS;
+        step.run();
+        return slept / WORK_NANOS;
+    }
+
+    private Runnable started() throws InterruptedException {
+        Runnable write = writes.poll(20, TimeUnit.SECONDS);
+        assertThat(write).as("a checkpoint is begun").isNotNull();
+        return Objects.requireNonNull(write);
+    }
+
+    @Test
+    void whatNobodyWaitsForIsWrittenWithPausesHoweverMuchOfItThereIs() throws InterruptedException {
+        checkpointer.requestUnhurried(0);
+        checkpointer.requestUnhurried(1);
+        checkpointer.poll();
+        Runnable first = started();
+        assertThat(pauses()).isEqualTo(3);
+        checkpointer.poll();
+        assertThat(pauses()).as("while another one waits for its turn").isEqualTo(3);
+        assertThat(writes).as("one at a time").isEmpty();
+        first.run();
+        Awaitility.await().until(() -> checkpointer.attendsTo(0) != checkpointer.attendsTo(1));
+        checkpointer.poll();
+        started().run();
+        Awaitility.await().until(() -> !checkpointer.attendsTo(0) && !checkpointer.attendsTo(1));
+    }
+
+    @Test
+    void whoeverWaitsForOneEndsThePauses() throws InterruptedException {
+        checkpointer.requestUnhurried(0);
+        checkpointer.poll();
+        Runnable write = started();
+        assertThat(pauses()).isEqualTo(3);
+        checkpointer.request(0);
+        checkpointer.poll();
+        assertThat(pauses()).as("of the one that is being written").isZero();
+        write.run();
+        Awaitility.await().until(() -> !checkpointer.attendsTo(0));
+        checkpointer.poll();
+        assertThat(pauses()).as("of the next one").isEqualTo(3);
+        assertThat(writes).as("it was not asked for twice").isEmpty();
+    }
+
+    @Test
+    void whoIsWaitedForComesFirst() throws InterruptedException {
+        checkpointer.requestUnhurried(0);
+        checkpointer.requestUnhurried(1);
+        checkpointer.request(1);
+        checkpointer.poll();
+        assertThat(pauses()).isZero();
+        started().run();
+        Awaitility.await().until(() -> !checkpointer.attendsTo(1));
+        assertThat(checkpointer.attendsTo(0)).isTrue();
+    }
+}

@@ -1,0 +1,125 @@
+package io.elastickv.embedded.internal.node.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.ReplicaInfo;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class GroupHealthTest {
+
+    private static final Duration ASKING = Duration.ofMillis(100);
+
+    private static ReplicaInfo leader(long commit) {
+        return new ReplicaInfo("n1", true, true, commit, commit, Duration.ZERO);
+    }
+
+    private static ReplicaInfo follower(String node, boolean voter, long match, long commit, long silentMillis) {
+        return new ReplicaInfo(node, false, voter, match, commit, Duration.ofMillis(silentMillis));
+    }
+
+    private static GroupHealth of(int wanted, ReplicaInfo... replicas) {
+        GroupHealth health = new GroupHealth("shard 0", wanted, wanted == 2);
+        health.heard(List.of(replicas), ASKING);
+        return health;
+    }
+
+    @Test
+    void anyOneOfThreeCompleteReplicasMayGo() {
+        GroupHealth health = of(3, leader(10), follower("n2", true, 10, 10, 5), follower("n3", true, 10, 10, 5));
+        assertThat(health.isWhole()).isTrue();
+        assertThat(health.missing("n2")).isNull();
+        assertThat(health.needed("n2")).isNull();
+    }
+
+    @Test
+    void whoWasHeardOnlyBeforeTheQuestionMayBeGone() {
+        GroupHealth health = of(3, leader(10), follower("n2", true, 10, 10, 5), follower("n3", true, 10, 10, 101));
+        assertThat(health.isWhole()).isFalse();
+        assertThat(health.missing("n3")).isEqualTo("shard 0: 2 of 3 replicas are complete, that on n3 does not answer");
+        assertThat(health.needed("n2")).startsWith("shard 0: without node n2 1 complete replica would be left");
+        assertThat(health.needed("n3")).as("it is not missed more than now").isNull();
+    }
+
+    /** A leader goes on without it, and a new one does not even know what it had. */
+    @Test
+    void whoIsGoneIsNotSaidToCatchUp() {
+        for (long match : new long[] {8, 0}) {
+            GroupHealth health =
+                    of(3, leader(10), follower("n2", true, 10, 10, 5), follower("n3", true, match, 10, 9_000));
+            assertThat(health.missing("n3"))
+                    .isEqualTo("shard 0: 2 of 3 replicas are complete, that on n3 does not answer");
+        }
+    }
+
+    /** Or traffic would be taken from the nodes that are left when one dies. */
+    @Test
+    void aNodeIsReadyWhateverBecomesOfTheOthers() {
+        GroupHealth health = of(3, leader(10), follower("n2", true, 10, 10, 5), follower("n3", true, 0, 10, 9_000));
+        assertThat(health.missing("n1")).isNull();
+        assertThat(health.missing("n2")).isNull();
+    }
+
+    @Test
+    void whoHasAllThatTheLeaderHadWhenItWasFirstAskedIsComplete() {
+        GroupHealth health = of(3, leader(10), follower("n2", true, 8, 10, 5), follower("n3", true, 10, 10, 5));
+        assertThat(health.missing("n2")).isEqualTo("shard 0: 2 of 3 replicas are complete, that on n2 catches up");
+        health.heard(
+                List.of(leader(50), follower("n2", true, 12, 50, 5), follower("n3", true, 49, 50, 5)),
+                ASKING.multipliedBy(2));
+        assertThat(health.missing("n2")).isNull();
+    }
+
+    /** After all nodes were restarted nobody knows at first how much was acknowledged. */
+    @Test
+    void whatANewLeaderHasNotCommittedYetCountsToo() {
+        ReplicaInfo leader = new ReplicaInfo("n1", true, true, 10, 0, Duration.ZERO);
+        GroupHealth health = of(3, leader, follower("n2", true, 10, 0, 5), follower("n3", true, 0, 0, 5));
+        assertThat(health.missing("n2")).isNull();
+        assertThat(health.missing("n3")).isNotNull();
+    }
+
+    /** The one that was lost counts for the majority until it is removed, and so does the new one. */
+    @Test
+    void aReplicaThatIsMadeAnewDoesNotCountBeforeTheLostOneHasGone() {
+        ReplicaInfo lost = follower("n3", true, 0, 10, 9_000);
+        for (boolean voter : new boolean[] {false, true}) {
+            GroupHealth health =
+                    of(3, leader(10), follower("n2", true, 10, 10, 5), lost, follower("n3", voter, 10, 10, 5));
+            assertThat(health.isWhole()).isFalse();
+            assertThat(health.missing("n3")).startsWith("shard 0: 2 of 3 replicas are complete, that on n3");
+            assertThat(health.needed("n2")).isNotNull();
+        }
+    }
+
+    @Test
+    void oneOfFiveMayBeAwayAndAnotherOneGo() {
+        GroupHealth health = of(
+                5,
+                leader(10),
+                follower("n2", true, 10, 10, 5),
+                follower("n3", true, 10, 10, 5),
+                follower("n4", true, 10, 10, 5),
+                follower("n5", true, 0, 10, 9_000));
+        assertThat(health.missing("n1")).isNull();
+        assertThat(health.missing("n5")).isNotNull();
+        assertThat(health.needed("n1")).isNull();
+    }
+
+    @Test
+    void aReplicaThatIsStillToComeIsMissingOnlyWhereEachNodeIsToHaveOne() {
+        assertThat(of(2, leader(10)).missing("n2"))
+                .isEqualTo("shard 0: there is to be a replica on n2, 1 of 2 replicas are complete");
+        assertThat(of(3, leader(10), follower("n2", true, 10, 10, 5)).missing("n4"))
+                .isNull();
+    }
+
+    @Test
+    void ofTwoNoneMayGo() {
+        GroupHealth health = of(2, leader(10), follower("n2", true, 10, 10, 5));
+        assertThat(health.missing("n1")).isNull();
+        assertThat(health.needed("n2")).isNotNull();
+        assertThat(new GroupHealth("shard 0", 2, true).missing("n1")).isEqualTo("shard 0: no leader answers");
+    }
+}

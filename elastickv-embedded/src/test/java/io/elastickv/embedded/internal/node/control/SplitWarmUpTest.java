@@ -1,0 +1,22 @@
+package io.elastickv.embedded.internal.node.control;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfigs;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class SplitWarmUpTest {
+
+    /** In a node nobody would notice, but for the time that callers wait for the first split. */
+    @ParameterizedTest
+    @EnumSource
+    void whatIsRehearsedWorks(StorageEngine storage, @TempDir Path directory) {
+        NodeConfig config = NodeConfigs.of("n1", directory, storage);
+        assertThatCode(() -> SplitWarmUp.rehearse(config)).doesNotThrowAnyException();
+    }
+}

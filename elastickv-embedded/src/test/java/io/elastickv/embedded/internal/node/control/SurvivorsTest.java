@@ -1,0 +1,53 @@
+package io.elastickv.embedded.internal.node.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.elastickv.embedded.internal.node.control.Survivors.Replica;
+import io.elastickv.embedded.internal.node.membership.LostMajorities;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class SurvivorsTest {
+
+    private static Replica replica(long lastTerm, long lastIndex) {
+        return new Replica(
+                3, lastTerm, lastIndex, 1_768_000_000_488L, true, false, Configuration.of(List.of("a@1", "b@2")));
+    }
+
+    @Test
+    void theLaterTermIsMoreCompleteThanTheLongerLog() {
+        assertThat(replica(1, 1).isMoreCompleteThan(null)).isTrue();
+        assertThat(replica(2, 5).isMoreCompleteThan(replica(1, 9))).isTrue();
+        assertThat(replica(2, 5).isMoreCompleteThan(replica(2, 4))).isTrue();
+        assertThat(replica(2, 5).isMoreCompleteThan(replica(2, 5))).isFalse();
+        assertThat(replica(1, 9).isMoreCompleteThan(replica(2, 5))).isFalse();
+    }
+
+    @Test
+    void whatIsWrittenIsReadAndWhatIsCutShortIsRefused() {
+        List<Replica> left = List.of(replica(1, 2), replica(3, 4));
+        byte[] bytes = Survivors.encode(left);
+        assertThat(Survivors.decode(bytes)).isEqualTo(left);
+        for (int length = 0; length < bytes.length; length++) {
+            byte[] cut = Arrays.copyOf(bytes, length);
+            assertThatIllegalArgumentException().isThrownBy(() -> Survivors.decode(cut));
+        }
+        assertThat(Survivors.GoOn.decode(java.nio.ByteBuffer.wrap(new Survivors.GoOn(5, 7).encode())))
+                .isEqualTo(new Survivors.GoOn(5, 7));
+    }
+
+    @Test
+    void whoWaitsForVotersThatAreLostCanElectNobody() {
+        assertThat(LostMajorities.canElect(3, 1, 0)).isTrue();
+        assertThat(LostMajorities.canElect(3, 2, 0)).isFalse();
+        assertThat(LostMajorities.canElect(3, 0, 1)).isTrue();
+        assertThat(LostMajorities.canElect(3, 0, 3)).isTrue(); // when all accept it
+        assertThat(LostMajorities.canElect(3, 1, 1)).isFalse();
+        assertThat(LostMajorities.canElect(3, 1, 2)).isTrue(); // the third alone has no majority either
+        assertThat(LostMajorities.canElect(5, 1, 2)).isFalse();
+        assertThat(LostMajorities.canElect(0, 0, 0)).isTrue();
+    }
+}

@@ -1,0 +1,409 @@
+package io.elastickv.embedded.internal.node.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.elastickv.embedded.internal.node.directory.Hello;
+import io.elastickv.embedded.internal.node.directory.Identities;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.placement.catalog.Succession;
+import io.elastickv.embedded.internal.transport.PeerAddress;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/**
+ * All nodes of a cluster start again and again, in any order, on a slow network, some after a crash, some without their
+ * directories; those that have theirs take their time to read it. As long as one directory is left nobody may be in another
+ * cluster than that one's, and in the end all are in it, or in a new one if the last directory was lost. Some clusters have
+ * grown: then all who formed them may lose their directories, one alone or several, while one that joined later is up. Time is
+ * virtual, and everything follows from the seed.
+ */
+class FormationSimulationTest {
+
+    private static final int SEEDS = 150;
+    private static final int RESTARTS = 6;
+    private static final long POLL_MILLIS = 100;
+    private static final long GOSSIP_MILLIS = 1_000;
+    /** How often a node looks for the members that it knows, at least. */
+    private static final int PING_MILLIS = 300;
+
+    private static final int UNREACHABLE_MILLIS = 1_000;
+    private static final long SETTLED_MILLIS = 30_000;
+
+    private static final List<Logger> LOGGERS = List.of(
+            (Logger) LoggerFactory.getLogger(Formation.class), (Logger) LoggerFactory.getLogger(Identities.class));
+
+    @BeforeEach
+    void silence() {
+        LOGGERS.forEach(logger -> logger.setLevel(Level.OFF));
+    }
+
+    @AfterEach
+    void speakAgain() {
+        LOGGERS.forEach(logger -> logger.setLevel(null));
+    }
+
+    @Test
+    void noClusterIsFormedWhileOneIsRemembered() {
+        for (long seed = 0; seed < SEEDS; seed++) {
+            new World(seed).run();
+        }
+    }
+
+    private record Event(long at, long order, Runnable task) {}
+
+    /** What survives a crash. */
+    private static final class Directory {
+        final String nodeId;
+
+        @Nullable
+        ClusterLayout layout;
+
+        Directory(String nodeId) {
+            this.nodeId = nodeId;
+        }
+    }
+
+    private static final class World {
+
+        private final long seed;
+        private final Random random;
+        private final PriorityQueue<Event> events =
+                new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
+        private final List<PeerAddress> addresses;
+        /** How many form the cluster; the others have joined it since. */
+        private final int seeds;
+
+        private final Directory[] directories;
+        private final @Nullable RunningNode[] running;
+        private long now;
+        private long order;
+        private @Nullable String cluster;
+        private int members;
+
+        World(long seed) {
+            this.seed = seed;
+            this.random = new Random(seed);
+            int nodes = 2 + random.nextInt(4);
+            this.seeds = random.nextBoolean() ? nodes : 1 + random.nextInt(nodes - 1);
+            this.members = seeds;
+            this.addresses = IntStream.range(0, nodes)
+                    .mapToObj(i -> new PeerAddress("h", 7801 + i))
+                    .toList();
+            this.directories = new Directory[nodes];
+            this.running = new RunningNode[nodes];
+            for (int i = 0; i < nodes; i++) {
+                directories[i] = empty();
+            }
+        }
+
+        private Directory empty() {
+            return new Directory(String.format("%016x%016x", random.nextLong(), random.nextLong()));
+        }
+
+        void later(long millis, Runnable task) {
+            events.add(new Event(now + millis, order++, task));
+        }
+
+        void run() {
+            for (int restart = 0; restart <= RESTARTS; restart++) {
+                startAll();
+                long end = now + SETTLED_MILLIS;
+                while (!events.isEmpty() && events.peek().at <= end) {
+                    Event next = events.poll();
+                    now = next.at;
+                    next.task.run();
+                }
+                now = end;
+                String what = "seed " + seed + ", start " + restart;
+                for (int i = 0; i < members; i++) {
+                    RunningNode started = running[i];
+                    assertThat(started.refused)
+                            .as("%s: n%s is refused", what, i)
+                            .isNull();
+                    assertThat(started.open).as("%s: n%s takes part", what, i).isTrue();
+                }
+                for (int i = 0; i < members; i++) {
+                    stop(i);
+                }
+                grow();
+                loseSome();
+            }
+        }
+
+        private void grow() {
+            if (members == directories.length) {
+                return;
+            }
+            members = directories.length;
+            List<Member> all = IntStream.range(0, members)
+                    .mapToObj(i -> new Member(
+                            "n" + i, "h", addresses.get(i).port(), directories[i].nodeId, i < seeds ? 0 : now))
+                    .toList();
+            ClusterLayout grown = Objects.requireNonNull(directories[0].layout).with(new ClusterLayout.Roster(7, all));
+            for (Directory directory : directories) {
+                directory.layout = grown;
+            }
+        }
+
+        private void startAll() {
+            // Who has no directory can only be told by somebody who is there.
+            boolean seedsLost =
+                    cluster != null && IntStream.range(0, seeds).allMatch(i -> directories[i].layout == null);
+            int witness = seedsLost ? seeds + random.nextInt(members - seeds) : -1;
+            for (int i = 0; i < members; i++) {
+                int node = i;
+                later(i == witness ? 0 : 1 + random.nextInt(random.nextBoolean() ? 50 : 5_000), () -> start(node));
+                if (cluster != null && i != witness && random.nextInt(4) == 0) {
+                    // Once more, without notice. Not at the very first start: a formation that loses a member waits for
+                    // it.
+                    later(random.nextInt(8_000), () -> {
+                        if (running[node] != null) {
+                            stop(node);
+                            start(node);
+                        }
+                    });
+                }
+            }
+        }
+
+        /** Any of the directories, seldom all. */
+        private void loseSome() {
+            if (seeds < members) {
+                boolean all = random.nextBoolean();
+                for (int i = 0; i < seeds; i++) {
+                    if (all || random.nextInt(3) == 0) {
+                        directories[i] = empty();
+                    }
+                }
+                return;
+            }
+            int kept = random.nextInt(10) == 0 ? -1 : random.nextInt(directories.length);
+            for (int i = 0; i < directories.length; i++) {
+                if (kept < 0 || (i != kept && random.nextInt(3) == 0)) {
+                    directories[i] = empty();
+                }
+            }
+            if (kept < 0) {
+                cluster = null;
+            } else if (random.nextInt(3) == 0) {
+                later(random.nextInt(8_000), () -> loseTheLast(kept));
+            }
+        }
+
+        /** The others know by then that there was a cluster, but nothing of what was in it. */
+        private void loseTheLast(int node) {
+            boolean isLast = IntStream.range(0, directories.length)
+                    .allMatch(i -> (i == node) == (directories[i].layout != null));
+            if (isLast && running[node] != null) {
+                stop(node);
+                directories[node] = empty();
+                cluster = null;
+                later(3_000, () -> start(node));
+            }
+        }
+
+        private void start(int node) {
+            RunningNode started = new RunningNode(this, node, directories[node]);
+            running[node] = started;
+            started.begin();
+        }
+
+        private void stop(int node) {
+            RunningNode started = running[node];
+            started.ended = true;
+            running[node] = null;
+        }
+
+        /** A node has become part of this one. */
+        void entered(int node, ClusterLayout layout) {
+            if (cluster == null) {
+                cluster = layout.clusterIdText();
+            }
+            assertThat(layout.clusterIdText())
+                    .as("seed %s: cluster of n%s at %s ms", seed, node, now)
+                    .isEqualTo(cluster);
+        }
+
+        /** A call that takes its time, or gets lost, on either way. */
+        void call(RunningNode from, PeerAddress to, byte[] payload, long timeoutNanos, RpcCallback callback) {
+            boolean[] ended = {false};
+            later(timeoutNanos / 1_000_000, () -> end(from, ended, () -> callback.failure(RpcFailure.NO_ANSWER)));
+            later(delay(), () -> {
+                RunningNode target = running[addresses.indexOf(to)];
+                if (target == null) {
+                    end(from, ended, () -> callback.failure(RpcFailure.NOT_SENT));
+                } else if (random.nextInt(20) > 0) {
+                    target.greeting.answer(Hello.decode(ByteBuffer.wrap(payload)), hello -> {
+                        ByteBuffer answer = ByteBuffer.wrap(hello.encode());
+                        later(delay(), () -> end(from, ended, () -> callback.success(answer)));
+                    });
+                }
+            });
+        }
+
+        private void end(RunningNode caller, boolean[] ended, Runnable outcome) {
+            if (!ended[0] && !caller.ended) {
+                ended[0] = true;
+                outcome.run();
+            }
+        }
+
+        private long delay() {
+            return random.nextInt(10) == 0 ? random.nextInt(900) : random.nextInt(5);
+        }
+    }
+
+    /** A node from its start to its end: what {@code EmbeddedNode} does until it takes part, without replicas. */
+    private static final class RunningNode implements Greeting.Members {
+
+        private final World world;
+        private final int node;
+        private final Directory directory;
+        private final Identities identities;
+        private final Greeting greeting;
+        private final Map<Integer, Long> heardMillis = new TreeMap<>();
+        private boolean open;
+        private boolean ended;
+
+        @Nullable
+        String refused;
+
+        RunningNode(World world, int node, Directory directory) {
+            this.world = world;
+            this.node = node;
+            this.directory = directory;
+            this.identities = new Identities(
+                    "n" + node, directory.nodeId, layout -> directory.layout = layout, () -> world.now, this::refuse);
+            this.greeting = new Greeting(this::hello, directory.layout, this);
+        }
+
+        private void refuse(String why) {
+            refused = why;
+        }
+
+        private Hello hello(@Nullable ClusterLayout layout) {
+            return new Hello(
+                    "n" + node,
+                    directory.nodeId,
+                    false,
+                    world.addresses.get(node),
+                    4,
+                    3,
+                    Formation.ordered(seeds()),
+                    layout);
+        }
+
+        private List<PeerAddress> seeds() {
+            return world.addresses.subList(0, world.seeds);
+        }
+
+        private List<PeerAddress> callers() {
+            return heardMillis.entrySet().stream()
+                    .filter(heard -> world.now - heard.getValue() <= UNREACHABLE_MILLIS)
+                    .map(heard -> world.addresses.get(heard.getKey()))
+                    .toList();
+        }
+
+        /** Looks for the members that it knows. */
+        private void ping() {
+            if (!ended) {
+                for (int i = 0; i < world.members; i++) {
+                    int other = i;
+                    world.later(world.random.nextInt(5), () -> {
+                        RunningNode there = world.running[other];
+                        if (there != null && other != node) {
+                            there.heardMillis.put(node, world.now);
+                        }
+                    });
+                }
+                world.later(PING_MILLIS - world.random.nextInt(100), this::ping);
+            }
+        }
+
+        void begin() {
+            ClusterLayout known = directory.layout;
+            if (known != null) {
+                ping();
+                // The replicas are being made meanwhile.
+                world.later(world.random.nextInt(10_000), () -> enter(known));
+                return;
+            }
+            Formation formation = new Formation(
+                    hello(null),
+                    seeds(),
+                    this::callers,
+                    layout -> false,
+                    (address, method, payload, timeoutNanos, callback) ->
+                            world.call(this, address, payload, timeoutNanos, callback),
+                    layout -> world.later(world.random.nextInt(20), () -> enter(layout)),
+                    member -> refuse("given up"),
+                    this::refuse);
+            greeting.forms(formation);
+            poll(formation);
+        }
+
+        private void poll(Formation formation) {
+            if (!ended) {
+                formation.poll();
+                world.later(POLL_MILLIS, () -> poll(formation));
+            }
+        }
+
+        private void enter(ClusterLayout layout) {
+            if (!ended) {
+                directory.layout = layout;
+                identities.formed(layout);
+                open = true;
+                world.entered(node, layout);
+                gossip();
+            }
+        }
+
+        private void gossip() {
+            if (!ended) {
+                RunningNode other = world.running[world.random.nextInt(world.running.length)];
+                if (other != null) {
+                    List<Succession> told = identities.layout().successions();
+                    world.later(world.delay(), () -> other.hear(told));
+                }
+                world.later(GOSSIP_MILLIS, this::gossip);
+            }
+        }
+
+        private void hear(List<Succession> successions) {
+            if (!ended) {
+                identities.heard(successions);
+            }
+        }
+
+        @Override
+        public @Nullable ClusterLayout layout() {
+            return identities.layout();
+        }
+
+        @Override
+        public void greet(Hello hello, Runnable then) {
+            if (open) {
+                identities.recognise(hello, false);
+            }
+            then.run();
+        }
+    }
+}

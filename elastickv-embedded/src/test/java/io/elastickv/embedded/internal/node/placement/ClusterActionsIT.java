@@ -1,0 +1,185 @@
+package io.elastickv.embedded.internal.node.placement;
+
+import static io.elastickv.embedded.internal.node.SplitCluster.leader;
+import static io.elastickv.embedded.internal.node.SplitCluster.nodes;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.SplitCluster;
+import io.elastickv.embedded.internal.node.base.Waiting;
+import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
+import io.elastickv.embedded.internal.placement.driver.Ownership;
+import io.elastickv.embedded.internal.raft.FreezeCallback;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+
+/** What the driver asks of groups when its own knowledge of them is old, or gone. */
+final class ClusterActionsIT {
+
+    private static final int SHARD = 1;
+
+    private static ShardRoute ledBy(String node) {
+        ShardRoute route = new ShardRoute(SHARD, 1, List.of(new SlotRange(0, 16_383)), List.of("n0", "n1", "n2"));
+        route.learn(1_000, node);
+        return route;
+    }
+
+    /** What the driver does, if it knows who leads. */
+    private static ClusterActions askedOf(EmbeddedNode leader) {
+        return new ClusterActions(shard -> ledBy(leader.name()), leader.control(), shard -> List.of(), Waiting.REAL);
+    }
+
+    @Test
+    void aLeadershipIsHandedOverWhenTheGroupSaysSo() {
+        try (LocalCluster cluster = LocalCluster.builder().nodes(3).shards(2).startAndAwaitReady()) {
+            EmbeddedNode leader = leader(cluster, SHARD);
+            String follower = nodes(cluster).stream()
+                    .map(EmbeddedNode::name)
+                    .filter(name -> !name.equals(leader.name()))
+                    .findFirst()
+                    .orElseThrow();
+            ClusterActions mistaken =
+                    new ClusterActions(shard -> ledBy(follower), leader.control(), shard -> List.of(), Waiting.REAL);
+            assertThat(mistaken.transfer(SHARD, follower).state()).isEqualTo(Answer.State.NO_LEADER);
+
+            assertThat(askedOf(leader).transfer(SHARD, leader.name()).state()).isEqualTo(Answer.State.DONE);
+        }
+    }
+
+    /** As that of a shard that was merged away, which still has to drop what it gave. */
+    @Test
+    void aGroupWithoutARouteIsFoundThroughItsReplicas() {
+        try (LocalCluster cluster = LocalCluster.builder().nodes(3).shards(2).startAndAwaitReady()) {
+            List<String> names = nodes(cluster).stream().map(EmbeddedNode::name).toList();
+            ClusterActions actions =
+                    new ClusterActions(shard -> null, leader(cluster, SHARD).control(), shard -> names, Waiting.REAL);
+            assertThat(actions.ownership(SHARD)).isNotNull();
+            assertThat(actions.drop(SHARD, 7).state()).isEqualTo(Answer.State.DONE);
+            assertThat(new ClusterActions(
+                                    shard -> null, leader(cluster, SHARD).control(), shard -> List.of(), Waiting.REAL)
+                            .ownership(SHARD))
+                    .isNull();
+        }
+    }
+
+    /** Nobody serves them meanwhile, so that does not wait for another request. */
+    @Test
+    void whatIsGivenIsTakenInAtOnce() {
+        try (LocalCluster cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady()) {
+            EmbeddedNode node = leader(cluster, SHARD);
+            ClusterActions actions = askedOf(node);
+            Ownership before = Objects.requireNonNull(actions.ownership(SHARD));
+            SlotRange slots = before.slots().get(0);
+
+            actions.give(SHARD, before.epoch(), before.epoch() + 1, slots, 0);
+            Awaitility.await()
+                    .untilAsserted(() -> assertThat(
+                                    Objects.requireNonNull(actions.ownership(0)).slots())
+                            .containsExactly(new SlotRange(0, slots.last())));
+        }
+    }
+
+    /** Otherwise what was given up could happen later: slots would be given away that nobody takes in. */
+    @Test
+    void whatIsFencedOffHappensNoMore() {
+        try (LocalCluster cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady()) {
+            EmbeddedNode node = leader(cluster, SHARD);
+            ClusterActions actions = askedOf(node);
+            Ownership before = Objects.requireNonNull(actions.ownership(SHARD));
+            SlotRange slots = before.slots().get(0);
+
+            assertThat(actions.fence(SHARD, before.epoch(), before.epoch() + 1).state())
+                    .isEqualTo(Answer.State.DONE);
+            Ownership fenced = new Ownership(before.epoch() + 1, before.slots(), null);
+            assertThat(actions.ownership(SHARD)).isEqualTo(fenced);
+            assertThat(actions.give(SHARD, before.epoch(), before.epoch() + 1, slots, 0)
+                            .state())
+                    .isEqualTo(Answer.State.REFUSED);
+            assertThat(actions.fence(SHARD, before.epoch(), before.epoch() + 2).state())
+                    .isEqualTo(Answer.State.DONE);
+            assertThat(actions.ownership(SHARD)).isEqualTo(fenced);
+
+            ShardHost host = Objects.requireNonNull(node.hosts().get(SHARD));
+            long token = freeze(host);
+            assertThat(actions.give(SHARD, fenced.epoch(), fenced.epoch() + 1, slots, 0)
+                            .state())
+                    .isEqualTo(Answer.State.NO_LEADER);
+            assertThat(actions.fence(SHARD, fenced.epoch(), fenced.epoch() + 1).state())
+                    .as("what is given is in the log, and may still happen")
+                    .isEqualTo(Answer.State.NO_LEADER);
+            host.loop().execute(() -> host.group().thaw(token));
+            Awaitility.await()
+                    .untilAsserted(() -> assertThat(actions.fence(SHARD, fenced.epoch(), fenced.epoch() + 1)
+                                    .state())
+                            .isEqualTo(Answer.State.DONE));
+            assertThat(actions.ownership(SHARD))
+                    .isEqualTo(new Ownership(
+                            fenced.epoch() + 1, List.of(), new Ownership.Given(fenced.epoch() + 1, slots, 0)));
+        }
+    }
+
+    /** It was made for a leader that was lost before the group had it as a member. */
+    @Test
+    void aReplicaThatNeverBecameAMemberIsDeleted() {
+        try (LocalCluster cluster = LocalCluster.builder().nodes(4).shards(2).startAndAwaitReady()) {
+            EmbeddedNode leader = leader(cluster, SHARD);
+            EmbeddedNode stranger = nodes(cluster).stream()
+                    .filter(node -> !node.hosts().containsKey(SHARD))
+                    .findFirst()
+                    .orElseThrow();
+            Configuration members = leader.hosts().get(SHARD).group().status().committedConfiguration();
+            String refusal = make(leader, stranger, "another", members).text();
+            String directory = refusal.substring(refusal.lastIndexOf(' ') + 1);
+            assertThat(make(leader, stranger, directory, members).made()).isTrue();
+            assertThat(stranger.hosts()).containsKey(SHARD);
+            Awaitility.await()
+                    .atMost(SplitCluster.PATIENCE)
+                    .untilAsserted(() -> assertThat(stranger.hosts()).doesNotContainKey(SHARD));
+            assertThat(leader(cluster, SHARD)
+                            .hosts()
+                            .get(SHARD)
+                            .group()
+                            .configuration()
+                            .members())
+                    .isEqualTo(members.members());
+        }
+    }
+
+    private static ReplicaProtocol.Made make(
+            EmbeddedNode leader, EmbeddedNode on, String directory, Configuration members) {
+        ReplicaKey key = ReplicaKey.added(directory, members.version() + 1);
+        byte[] request = new ReplicaProtocol.Make(SHARD, directory, key, null, members).encode();
+        byte[] answer = leader.control().ask(on.name(), ReplicaProtocol.METHOD_MAKE, request, SplitCluster.deadline());
+        return ReplicaProtocol.Made.decode(ByteBuffer.wrap(Objects.requireNonNull(answer)));
+    }
+
+    /** Keeps the shard from committing anything. */
+    private static long freeze(ShardHost host) {
+        CompletableFuture<Long> frozen = new CompletableFuture<>();
+        host.loop()
+                .execute(() -> host.group().freeze(60_000_000_000L, new FreezeCallback() {
+                    @Override
+                    public void frozen(long token, long index, long term) {
+                        frozen.complete(token);
+                    }
+
+                    @Override
+                    public void broken(String reason) {
+                        frozen.completeExceptionally(new IllegalStateException(reason));
+                    }
+                }));
+        return frozen.orTimeout(10, TimeUnit.SECONDS).join();
+    }
+}

@@ -1,0 +1,28 @@
+package io.elastickv.embedded.internal.node.placement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.PlannedOperation;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.plan.Operation;
+import io.elastickv.embedded.internal.placement.plan.Plan;
+import io.elastickv.embedded.internal.placement.plan.Rule;
+import org.junit.jupiter.api.Test;
+
+class OperationInfosTest {
+
+    private static PlannedOperation added(int group) {
+        return OperationInfos.of(
+                new Plan.Step(Rule.REPLICATION, new Operation.AddReplica(group, 1, "n4"), "it is missing"));
+    }
+
+    @Test
+    void theCatalogIsNoShard() {
+        PlannedOperation ofShard = added(3);
+        assertThat(ofShard.shard()).hasValue(3);
+        assertThat(ofShard.what()).isEqualTo("a replica of shard 3 on n4");
+        PlannedOperation ofCatalog = added(Catalog.GROUP);
+        assertThat(ofCatalog.shard()).isEmpty();
+        assertThat(ofCatalog.what()).isEqualTo("a replica of the catalog on n4");
+    }
+}

@@ -1,0 +1,107 @@
+package io.elastickv.embedded.internal.node.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.ShardInfo;
+import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.node.base.EventDispatcher;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.NoNetwork;
+import io.elastickv.embedded.internal.routing.Claim;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.transport.ChannelConfig;
+import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.PeerAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Whom a node takes for the leader of a shard whose replica it had until now. */
+class LeaderTrackerTest {
+
+    private static final String SELF = "n1";
+    private static final int SHARD = 4;
+
+    private final Peers peers = new Peers(SELF, () -> 1000);
+    private final List<ShardInfo.State> told = new ArrayList<>();
+    private final EventLoop loop = new EventLoop("loop", null, () -> 1000, new NoNetwork());
+    private ShardRoute route;
+    private LeaderTracker leaders;
+
+    @BeforeEach
+    void open() {
+        ClusterChannel channel = new ClusterChannel(
+                ChannelConfig.builder("elastickv", SELF, new PeerAddress("127.0.0.1", 1), 1)
+                        .build(),
+                new LocalReplicasTest.Deaf());
+        Router router = new Router(SELF, channel.rpc(), peer -> true, 10, 1_000);
+        router.open(
+                List.of(new Claim(SHARD, 1, List.of(new SlotRange(0, 16_383)), List.of("n2", "n3", "n4"))), id -> loop);
+        route = Objects.requireNonNull(router.route(SHARD));
+        EventDispatcher events = new EventDispatcher(Runnable::run);
+        events.add(event -> {
+            if (event instanceof ClusterEvent.ShardStateChanged changed) {
+                told.add(changed.state());
+            }
+        });
+        leaders = new LeaderTracker(SELF, router, peers, Map.of(), events, (group, configuration) -> {}, () -> {});
+        leaders.leaderChanged(SHARD, 3, "n2");
+        peers.reachable("n2", true);
+        told.clear();
+    }
+
+    @AfterEach
+    void close() {
+        loop.close();
+    }
+
+    /** The replica may have missed elections before it was removed, and nobody would ever contradict what it said last. */
+    @Test
+    void aLeaderThatOnlyTheReplicaKnewOfIsForgottenWithIt() {
+        peers.heard("n2", status(new NodeStatus.Shard(3, false, null)));
+        leaders.replicaGone(SHARD);
+        assertThat(route.leader()).isNull();
+        assertThat(told).containsExactly(ShardInfo.State.NO_LEADER);
+    }
+
+    @Test
+    void aLeaderThatSaysSoItselfStays() {
+        peers.heard("n2", status(new NodeStatus.Shard(3, true, null)));
+        leaders.replicaGone(SHARD);
+        assertThat(route.leader()).isEqualTo("n2");
+        assertThat(told).isEmpty();
+    }
+
+    @Test
+    void listenersHearOfShardsThatFailButNeverOfTheCatalog() {
+        leaders.failed(SHARD, "the replica failed", new IllegalStateException());
+        assertThat(told).containsExactly(ShardInfo.State.FAILED);
+        leaders.failed(Catalog.GROUP, "the replica failed", new IllegalStateException());
+        leaders.announce(Catalog.GROUP, 3, "n2");
+        assertThat(told).hasSize(1);
+    }
+
+    private static NodeStatus status(NodeStatus.Shard shard) {
+        return new NodeStatus(
+                "h:1",
+                "bbbbbbbb",
+                false,
+                "",
+                1,
+                Map.of(),
+                List.of(),
+                Map.of(SHARD, shard),
+                ClusterVersion.CURRENT,
+                NodeStatus.NO_CLOCK);
+    }
+}

@@ -1,0 +1,453 @@
+package io.elastickv.embedded.internal.node.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeConfigs;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.directory.HeldReplicas;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.node.directory.ReplicaRecords;
+import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.FailedGroups;
+import io.elastickv.embedded.internal.raft.GroupListener;
+import io.elastickv.embedded.internal.raft.MemberId;
+import io.elastickv.embedded.internal.raft.NoNetwork;
+import io.elastickv.embedded.internal.raft.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.EntryKind;
+import io.elastickv.embedded.internal.raft.core.HardState;
+import io.elastickv.embedded.internal.raft.core.LogEntry;
+import io.elastickv.embedded.internal.raft.core.RaftMessage;
+import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.raft.log.LogBatch;
+import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.transport.ChannelConfig;
+import io.elastickv.embedded.internal.transport.ChannelListener;
+import io.elastickv.embedded.internal.transport.ClusterChannel;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which replicas a node opens at its start, while splits and changes of members go on. */
+final class LocalReplicasTest {
+
+    private static final String SELF = "a";
+    private static final int PARENT = 0;
+    private static final int CHILD = 5;
+    private static final int BORDER = 8192;
+
+    @TempDir
+    private Path path;
+
+    private final Map<Integer, ShardHost> hosts = new ConcurrentHashMap<>();
+    private final ShardMembers members = new ShardMembers();
+    private long nanos = -7;
+    private int notesThatFit = Integer.MAX_VALUE;
+    private NodeDirectory directory;
+    private NodeLog log;
+    private NodeThreads threads;
+    private EventLoop loop;
+    private SplitOffs splitOffs;
+    private NodeCheckpoints checkpoints;
+    private LocalReplicas replicas;
+    private ClusterLayout layout;
+    private Configuration alone;
+    private List<ShardHost> recovered = List.of();
+
+    @BeforeEach
+    void open() {
+        directory = NodeDirectory.open(path, SELF);
+        layout = new ClusterLayout(List.of(new Member(SELF, "127.0.0.1", 1, directory.nodeId())), 1, 1);
+        alone = Configuration.of(
+                List.of(MemberId.of(SELF, ReplicaKey.initial(directory.nodeId()).text())));
+        NodeConfig config = NodeConfigs.of(SELF, path, StorageEngine.HEAP);
+        log = NodeLog.open(NodeLogOptions.of(directory.wal(), SELF));
+        threads = new NodeThreads(SELF, () -> false);
+        ClusterChannel channel = new ClusterChannel(
+                ChannelConfig.builder("elastickv", SELF, config.address(), 1).build(), new Deaf());
+        loop = new EventLoop("loop", log, config.wallMillis(), new NoNetwork());
+        splitOffs = new SplitOffs();
+        checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
+        replicas = new LocalReplicas(
+                new RunningReplicas(
+                        SELF,
+                        hosts,
+                        members,
+                        RunningReplicas.by(new Router(SELF, channel.rpc(), peer -> true, 10, 1_000), shard -> {}),
+                        host -> () -> {},
+                        List::of,
+                        () -> nanos),
+                new Disk(),
+                log,
+                new ShardFactory(
+                        SELF,
+                        log,
+                        new NodeParts(config, directory, log, channel, group -> loop, new Deaf(), threads, checkpoints),
+                        splitOffs),
+                checkpoints::require,
+                splitOffs,
+                new LocalReplicas.Workers(Runnable::run, Runnable::run, Runnable::run),
+                () -> nanos);
+    }
+
+    @AfterEach
+    void close() {
+        checkpoints.close();
+        threads.close();
+        loop.close();
+        log.close();
+        recovered.forEach(ShardHost::close);
+        hosts.values().stream().filter(host -> !recovered.contains(host)).forEach(ShardHost::close);
+        splitOffs.close();
+        directory.close();
+    }
+
+    /** The node has a replica of the child, with a log of its own, and one of the parent that has not come to the split. */
+    private void hold() {
+        HeldReplicas held = HeldReplicas.atTheStart(layout, SELF, directory.nodeId())
+                .with(
+                        new ShardBirth(CHILD, PARENT, 2, List.of(new SlotRange(BORDER, 16_383)), alone),
+                        ReplicaKey.initial(directory.nodeId()));
+        directory.saveReplicas(held);
+        write(batch -> batch.add(CHILD, new HardState(3, null))
+                .add(PARENT, new HardState(1, null))
+                .add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, split())));
+        recovered = replicas.recover(layout, true);
+        assertThat(recovered).extracting(host -> host.group().groupId()).contains(PARENT, CHILD);
+    }
+
+    private void write(Consumer<LogBatch> records) {
+        CompletableFuture<Boolean> written = new CompletableFuture<>();
+        LogBatch batch = new LogBatch(new LogBatch.Completion() {
+            @Override
+            public void durable() {
+                written.complete(true);
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+                written.completeExceptionally(cause);
+            }
+        });
+        records.accept(batch);
+        log.submit(batch);
+        written.join();
+    }
+
+    private ShardHost host(int shard) {
+        return recovered.stream()
+                .filter(host -> host.group().groupId() == shard)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Two would write one log: what one has promised, the other does not know. */
+    @Test
+    void thereIsOneReplicaOfAShardThatIsSplitOffWhileTheNodeOpensTheOneItHas() {
+        hold();
+        loop.start();
+        replicas.start(host(PARENT), group -> group.leadership().campaign());
+        Awaitility.await("the split, and what follows from it")
+                .until(() ->
+                        host(PARENT).stateMachine().unsafeChildren().contains(CHILD) && !splitOffs.isWaiting(CHILD));
+        assertThat(hosts).doesNotContainKey(CHILD);
+
+        replicas.start(host(CHILD), group -> {});
+        assertThat(hosts.get(CHILD)).isSameAs(host(CHILD));
+    }
+
+    /** A follower stores and applies what it gets in one iteration of its loop; the log has it at the end of that. */
+    @Test
+    void theLogHasASplitBeforeItIsToldThatTheSplitIsCommitted() {
+        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        byte[] other = CommandCodec.encode(Envelope.of(new Command.AdvanceTime(1)));
+        write(batch -> batch.add(PARENT, new HardState(1, null))
+                .add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, other))
+                .add(PARENT, new LogEntry(2, 1, EntryKind.COMMAND, other)));
+        recovered = replicas.recover(layout, true);
+        ShardHost parent = host(PARENT);
+        loop.start();
+        replicas.start(
+                parent,
+                group -> group.receive(
+                        "b@b",
+                        new RaftMessage.AppendRequest(
+                                2, 0, 0, 1, 0, List.of(new LogEntry(1, 2, EntryKind.COMMAND, split())))));
+        Awaitility.await("the child").until(() -> hosts.containsKey(CHILD));
+        write(batch -> {});
+        assertThat(log.failure()).isNull();
+        assertThat(log.group(PARENT).lastIndex()).isEqualTo(1);
+        assertThat(log.group(PARENT).commitIndex()).isEqualTo(1);
+    }
+
+    private byte[] split() {
+        return split(alone);
+    }
+
+    private static byte[] split(Configuration members) {
+        Command.SplitShard split = new Command.SplitShard(1, 2, BORDER, CHILD, 2, members.encode());
+        return CommandCodec.encode(Envelope.of(split));
+    }
+
+    /** Once it has a checkpoint, the log of its parent does not make it again. */
+    @Test
+    void aReplicaThatTheReplayMakesIsNoted() {
+        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        write(batch -> batch.add(PARENT, new HardState(1, null))
+                .add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, split()))
+                .addCommit(PARENT, 1));
+        recovered = replicas.recover(layout, true);
+        assertThat(recovered).extracting(host -> host.group().groupId()).contains(CHILD);
+        assertThat(Objects.requireNonNull(directory.replicas(layout)).key(CHILD))
+                .isNotNull();
+    }
+
+    /** Nobody else would do it before the next start, and the log of its parent would grow until then. */
+    @Test
+    void aReplicaOfWhatWasSplitOffIsNotedOnceTheDiskLetsIt() {
+        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        write(batch ->
+                batch.add(PARENT, new HardState(1, null)).add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, split())));
+        recovered = replicas.recover(layout, true);
+        notesThatFit = 0;
+        loop.start();
+        replicas.start(host(PARENT), group -> group.leadership().campaign());
+        Awaitility.await("the child").until(() -> hosts.containsKey(CHILD));
+        replicas.lookAfterSplits();
+        assertThat(splitOffs.unsafe()).isEmpty();
+
+        notesThatFit = 1;
+        replicas.lookAfterSplits();
+        assertThat(Objects.requireNonNull(directory.replicas(layout)).key(CHILD))
+                .isNotNull();
+        assertThat(splitOffs.unsafe()).extracting(SplitOffs.Handed::shard).containsExactly(CHILD);
+    }
+
+    /** It would be started all the same, and be there without anybody knowing. */
+    @Test
+    void aFormerMemberIsRemovedOnlyOnceItIsOpen() {
+        hold();
+        Configuration others = new Configuration(9, List.of("b@b"), List.of());
+        members.learn(CHILD, others);
+        replicas.removeFormerMembers();
+        assertThat(replicas.key(CHILD)).isNotNull();
+
+        replicas.start(host(CHILD), group -> {});
+        replicas.removeFormerMembers();
+        assertThat(replicas.key(CHILD)).isNull();
+        assertThat(hosts).doesNotContainKey(CHILD);
+    }
+
+    /** A leader had it made, and was gone before it could add it. */
+    @Test
+    void aReplicaThatIsAddedToNoGroupGoesAndMayComeAgain() {
+        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        recovered = replicas.recover(layout, true);
+        members.learn(CHILD, new Configuration(3, List.of("b@b"), List.of()));
+        ReplicaKey key = ReplicaKey.added(directory.nodeId(), 4);
+        ShardBirth birth =
+                new ShardBirth(CHILD, 4, 2, List.of(new SlotRange(BORDER, 16_383)), Configuration.of(List.of("b@b")));
+        loop.start();
+        replicas.create(CHILD, key, birth);
+        nanos += 9_999_999_999L;
+        replicas.removeFormerMembers();
+        assertThat(replicas.key(CHILD)).isEqualTo(key);
+
+        nanos += 1;
+        replicas.removeFormerMembers();
+        assertThat(replicas.key(CHILD)).isNull();
+        assertThat(hosts).doesNotContainKey(CHILD);
+        Awaitility.await("its data is deleted")
+                .ignoreException(IllegalArgumentException.class)
+                .until(() -> replicas.create(CHILD, key, birth).equals(key));
+    }
+
+    @Test
+    void aReplicaThatHasFailedIsOpenedAgainFromWhatItHasOnDisk() {
+        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        byte[] time = CommandCodec.encode(Envelope.of(new Command.AdvanceTime(77)));
+        write(batch ->
+                batch.add(PARENT, new HardState(1, null)).add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, time)));
+        recovered = replicas.recover(layout, true);
+        loop.start();
+        ShardHost first = host(PARENT);
+        replicas.start(first, group -> group.leadership().campaign());
+        Awaitility.await().until(() -> first.stateMachine().logTimeMillis() == 77);
+        loop.execute(() -> FailedGroups.fail(first.group()));
+        Awaitility.await().until(() -> first.group().status().failed());
+        assertThat(first.metered().caughtUp()).isFalse();
+
+        replicas.reviveFailed();
+        nanos += 999_999_999L;
+        replicas.reviveFailed();
+        write(batch -> {});
+        assertThat(hosts).containsEntry(PARENT, first);
+        nanos += 1;
+        replicas.reviveFailed();
+        Awaitility.await("another one that leads").until(() -> {
+            ShardHost now = hosts.get(PARENT);
+            return now != first && now.group().status().role() == Role.LEADER;
+        });
+        // It leads before it has applied what its log has.
+        Awaitility.await().until(() -> hosts.get(PARENT).stateMachine().logTimeMillis() == 77);
+    }
+
+    /** The beginning of its state is in its parent's log only, which would have to be kept until the next start. */
+    @Test
+    void aReplicaThatFailsBeforeItsFirstCheckpointIsOpenedToGetTheStateOfOthers() {
+        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        Configuration two = Configuration.of(List.of(alone.members().get(0), "b@b"));
+        write(batch -> batch.add(PARENT, new HardState(1, null))
+                .add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, split(two))));
+        recovered = replicas.recover(layout, true);
+        loop.start();
+        replicas.start(host(PARENT), group -> group.leadership().campaign());
+        Awaitility.await("the child").until(() -> hosts.containsKey(CHILD));
+        ShardHost first = hosts.get(CHILD);
+        loop.execute(() -> FailedGroups.fail(first.group()));
+        Awaitility.await().until(() -> first.group().status().failed());
+        HardState promised = log.group(CHILD).hardState();
+
+        replicas.reviveFailed();
+        nanos += 1_000_000_000L;
+        replicas.reviveFailed();
+        Awaitility.await("another one").until(() -> hosts.get(CHILD) != first);
+        ReplicaStatus now = hosts.get(CHILD).group().status();
+        assertThat(now.failed()).isFalse();
+        assertThat(now.stateLost()).as("it serves nothing and cannot lead").isTrue();
+        assertThat(log.group(CHILD).hardState()).isEqualTo(promised);
+        replicas.lookAfterSplits();
+        assertThat(host(PARENT).stateMachine().unsafeChildren())
+                .as("until it has a state, the next start may still make it from the parent's log")
+                .contains(CHILD);
+    }
+
+    /** Its parent's log is the only place that has its state. */
+    @Test
+    void aReplicaWithoutOthersThatFailsBeforeItsFirstCheckpointIsMadeAgainWithItsParent() {
+        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        byte[] time = CommandCodec.encode(Envelope.of(new Command.AdvanceTime(77)));
+        write(batch -> batch.add(PARENT, new HardState(1, null))
+                .add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, time))
+                .add(PARENT, new LogEntry(2, 1, EntryKind.COMMAND, split())));
+        recovered = replicas.recover(layout, true);
+        loop.start();
+        ShardHost parent = host(PARENT);
+        replicas.start(parent, group -> group.leadership().campaign());
+        Awaitility.await("the child").until(() -> hosts.containsKey(CHILD));
+        ShardHost first = hosts.get(CHILD);
+        loop.execute(() -> FailedGroups.fail(first.group()));
+        Awaitility.await().until(() -> first.group().status().failed());
+
+        replicas.reviveFailed();
+        nanos += 1_000_000_000L;
+        replicas.reviveFailed();
+        Awaitility.await("another child that leads").until(() -> {
+            ShardHost now = hosts.get(CHILD);
+            return now != first && now.group().status().role() == Role.LEADER;
+        });
+        Awaitility.await("another parent that leads").until(() -> {
+            ShardHost now = hosts.get(PARENT);
+            return now != parent && now.group().status().role() == Role.LEADER;
+        });
+        assertThat(hosts.get(CHILD).group().status().stateLost()).isFalse();
+        assertThat(hosts.get(CHILD).stateMachine().logTimeMillis()).isGreaterThanOrEqualTo(77);
+        assertThat(hosts.get(PARENT).stateMachine().unsafeChildren()).containsExactly(CHILD);
+    }
+
+    /** Whoever asked for it does not ask again. */
+    @Test
+    void aReplicaThatCouldNeitherBeMadeNorTakenBackGoes() throws IOException {
+        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        recovered = replicas.recover(layout, true);
+        members.learn(CHILD, new Configuration(3, List.of("b@b"), List.of()));
+        ReplicaKey key = ReplicaKey.added(directory.nodeId(), 4);
+        Path inTheWay = directory.checkpoints(CHILD);
+        Files.createDirectories(inTheWay.getParent());
+        Files.createFile(inTheWay);
+        notesThatFit = 1;
+        ShardBirth birth =
+                new ShardBirth(CHILD, 4, 2, List.of(new SlotRange(BORDER, 16_383)), Configuration.of(List.of("b@b")));
+        assertThatThrownBy(() -> replicas.create(CHILD, key, birth)).isInstanceOf(UncheckedIOException.class);
+        assertThat(replicas.key(CHILD)).isEqualTo(key);
+
+        notesThatFit = 1;
+        replicas.removeFormerMembers();
+        assertThat(replicas.key(CHILD)).isNull();
+    }
+
+    /** Where so many more notes of what the directory holds can be written. */
+    private final class Disk implements ReplicaRecords {
+
+        @Override
+        public String nodeId() {
+            return directory.nodeId();
+        }
+
+        @Override
+        public Path path() {
+            return directory.path();
+        }
+
+        @Override
+        public @Nullable HeldReplicas replicas(ClusterLayout known) {
+            return directory.replicas(known);
+        }
+
+        @Override
+        public void saveReplicas(HeldReplicas held) {
+            if (notesThatFit == 0) {
+                throw new UncheckedIOException(new IOException("No space left on device"));
+            }
+            notesThatFit--;
+            directory.saveReplicas(held);
+        }
+    }
+
+    /** Hears nothing and says nothing. */
+    static final class Deaf implements ChannelListener, GroupListener {
+
+        @Override
+        public void groupMessage(String from, int groupId, ByteBuffer payload) {}
+
+        @Override
+        public void viewChanged(Set<String> joined, Set<String> left, Set<String> members) {}
+
+        @Override
+        public void peerReachable(String peer, boolean reachable) {}
+
+        @Override
+        public void leaderChanged(int groupId, long term, @Nullable String leader) {}
+
+        @Override
+        public void failed(int groupId, String reason, Throwable cause) {}
+    }
+}
