@@ -445,6 +445,7 @@
                         <java>
                             <palantirJavaFormat>
                                 <version>${palantir-java-format.version}</version>
+                                <formatJavadoc>true</formatJavadoc>
                             </palantirJavaFormat>
                             <trimTrailingWhitespace/>
                             <endWithNewline/>

@@ -9,8 +9,8 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Puts as fast as they go, while the nodes checkpoint their shards: what the puts notice. Time in which some node writes a
- * checkpoint is compared with time in which none does.
+ * Puts as fast as they go, while the nodes checkpoint their shards: what the puts notice. Time in which some node
+ * writes a checkpoint is compared with time in which none does.
  *
  * @param entries how many are there before
  * @param valueBytes the size of values

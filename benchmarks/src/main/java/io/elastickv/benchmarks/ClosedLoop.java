@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps a fixed number of operations outstanding: each that ends starts the next, on the thread that completed it. Ends
  * when told to, or after a number of operations. An operation counts in the window in which it ends. Used once.
  *
- * <p>With a rate, an operation that would start too soon waits for its time, and one that starts late is measured from when
- * it should have started: a pause counts for all that it held up.
+ * <p>With a rate, an operation that would start too soon waits for its time, and one that starts late is measured from
+ * when it should have started: a pause counts for all that it held up.
  */
 final class ClosedLoop {
 
@@ -109,7 +109,10 @@ final class ClosedLoop {
         return lanes.await(timeout, unit);
     }
 
-    /** Stops, and waits for what is outstanding: how many operations failed, and one more if some had not ended after a minute. */
+    /**
+     * Stops, and waits for what is outstanding: how many operations failed, and one more if some had not ended after a
+     * minute.
+     */
     long stopAndCountFailed() throws InterruptedException {
         stop();
         boolean ended = awaitEnd(1, TimeUnit.MINUTES);

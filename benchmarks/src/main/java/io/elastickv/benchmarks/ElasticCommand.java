@@ -39,7 +39,8 @@ final class ElasticCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "hot-shard|hot-key|scale|split|pauses|speedup",
             description = "All load on one shard of five nodes; nine of ten reads on one key; three nodes become five, "
-                    + "then two leave and one is killed; a large shard is split; shards are handed over, moved, split and "
+                    + "then two leave and one is killed; a large shard is split; shards are handed over,"
+                    + " moved, split and "
                     + "merged one at a time; --nodes against twice as many.")
     private Run run = Run.HOT_SHARD;
 

@@ -63,7 +63,9 @@ final class ElasticLoad {
         return index -> (int) Long.remainderUnsigned(Workload.mix(index), keys);
     }
 
-    /** Zipfian with this exponent: the first key is the most frequent one; the sequence repeats after 65,536 choices. */
+    /**
+     * Zipfian with this exponent: the first key is the most frequent one; the sequence repeats after 65,536 choices.
+     */
     static LongToIntFunction zipf(int keys, double exponent) {
         UniformRandomProvider random = RandomSource.SPLIT_MIX_64.create(42L);
         SharedStateDiscreteSampler sampler = RejectionInversionZipfSampler.of(random, keys, exponent);
@@ -104,8 +106,8 @@ final class ElasticLoad {
     }
 
     /**
-     * The times, since the last call, in which operations took longer than a tenth of a second, a line each: when that began,
-     * how long it lasted, how many operations were in it, and between which slots.
+     * The times, since the last call, in which operations took longer than a tenth of a second, a line each: when that
+     * began, how long it lasted, how many operations were in it, and between which slots.
      */
     List<String> takeStalls() {
         List<Slow> taken;

@@ -78,8 +78,8 @@ final class ElasticWatch {
     }
 
     /**
-     * What each node serves as a leader, in terms of the mean, over as many seconds: in a single one, processes that share
-     * processors get uneven parts of them.
+     * What each node serves as a leader, in terms of the mean, over as many seconds: in a single one, processes that
+     * share processors get uneven parts of them.
      */
     String leading(int seconds) throws InterruptedException {
         Map<String, Double> served = new TreeMap<>();

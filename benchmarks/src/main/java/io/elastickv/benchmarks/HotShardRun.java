@@ -20,7 +20,10 @@ final class HotShardRun {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int KEYS = 20_000;
     private static final double GOAL = 1.3;
-    /** For as long, each process that has begun to lead compiles what it had not run before, on processors that all share. */
+    /**
+     * For as long, each process that has begun to lead compiles what it had not run before, on processors that all
+     * share.
+     */
     private static final Duration SETTLING = Duration.ofSeconds(30);
 
     private final LoadSpreading spreading;
@@ -54,7 +57,10 @@ final class HotShardRun {
                 + run(directory.resolve("zipf"), "zipf 0.99", ElasticLoad.zipf(KEYS, 0.99));
     }
 
-    /** A hot spot comes to nodes that have led shards for long: load on all of them, until they have compiled what that takes. */
+    /**
+     * A hot spot comes to nodes that have led shards for long: load on all of them, until they have compiled what that
+     * takes.
+     */
     private void warm(ElasticProcesses cluster) throws InterruptedException {
         ElasticLoad load = new ElasticLoad(
                 cluster.client(), ElasticLoad.keysIn(slot -> true, KEYS), ElasticLoad.uniform(KEYS), 50);
@@ -78,7 +84,8 @@ final class HotShardRun {
             quota.limit(cluster.pids());
             System.out.printf(
                     Locale.ROOT,
-                    "== %s: 5 processes, replication 3, half puts, half gets, %d outstanding, all in shard %d (%d slots)%n",
+                    "== %s: 5 processes, replication 3, half puts, half gets, %d outstanding, all in"
+                            + " shard %d (%d slots)%n",
                     name,
                     outstanding,
                     hot.id(),
@@ -122,7 +129,8 @@ final class HotShardRun {
             failed += loop.stopAndCountFailed();
             System.out.printf(
                     Locale.ROOT,
-                    "%s: first operation after %.1f s, first split done after %.1f s, hottest node at most %.1f times the"
+                    "%s: first operation after %.1f s, first split done after %.1f s, hottest node at"
+                            + " most %.1f times the"
                             + " mean after %.1f s (now %.2f)%n",
                     name,
                     detected,
@@ -132,7 +140,8 @@ final class HotShardRun {
                     acting.hottest());
             System.out.printf(
                     Locale.ROOT,
-                    "%s: throughput %.2f times that before, %.2f once settled; longest operation before %.1f, during %.1f,"
+                    "%s: throughput %.2f times that before, %.2f once settled; longest operation before"
+                            + " %.1f, during %.1f,"
                             + " after %.1f, settled %.1f ms; failed %d; leaders %s; %d shards; operations %d%n",
                     name,
                     after.perSecond() / before.perSecond(),

@@ -12,8 +12,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Everything that automation does to shards, one thing at a time, again and again, under a load that leaves processors free: what
- * each costs by itself, apart from what comes of many at once and of code that runs for the first time.
+ * Everything that automation does to shards, one thing at a time, again and again, under a load that leaves processors
+ * free: what each costs by itself, apart from what comes of many at once and of code that runs for the first time.
  */
 final class PauseRun {
 

@@ -6,8 +6,8 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What operations notice of something that is done to the cluster again and again: the longest one meanwhile, beside the longest
- * in as long a time a moment later, when nothing is done. Not thread-safe.
+ * What operations notice of something that is done to the cluster again and again: the longest one meanwhile, beside
+ * the longest in as long a time a moment later, when nothing is done. Not thread-safe.
  */
 final class Pauses {
 
@@ -59,7 +59,8 @@ final class Pauses {
         int half = meanwhile.size() / 2;
         return String.format(
                 Locale.ROOT,
-                "%d times, done in %.0f ms; longest operation %.1f ms (%.1f-%.1f; first half %.1f, second half %.1f), in as long"
+                "%d times, done in %.0f ms; longest operation %.1f ms (%.1f-%.1f; first half %.1f,"
+                        + " second half %.1f), in as long"
                         + " without %.1f ms (%.1f-%.1f); medians",
                 meanwhile.size(),
                 median(durations),

@@ -11,8 +11,8 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at a {@link ClosedLoop} a hundred times a second, asks in which phase the run is, and counts what ended meanwhile for
- * that phase. A thread of its own until it is closed.
+ * Looks at a {@link ClosedLoop} a hundred times a second, asks in which phase the run is, and counts what ended
+ * meanwhile for that phase. A thread of its own until it is closed.
  */
 final class PhaseWatch implements AutoCloseable {
 

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes entries; then, under a load of puts to shards that other nodes lead, a node loses its directory and is started again
- * without it: how fast it gets its replicas back, and what the puts notice.
+ * Writes entries; then, under a load of puts to shards that other nodes lead, a node loses its directory and is started
+ * again without it: how fast it gets its replicas back, and what the puts notice.
  *
  * @param entries how many
  * @param valueBytes the size of values

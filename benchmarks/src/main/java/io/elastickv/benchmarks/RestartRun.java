@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Writes entries, closes all nodes and starts all of them: how long until every shard has taken a write and answered a read.
- * Without the start of JVMs, since the nodes are in this one.
+ * Writes entries, closes all nodes and starts all of them: how long until every shard has taken a write and answered a
+ * read. Without the start of JVMs, since the nodes are in this one.
  *
  * @param entries how many
  * @param valueBytes the size of values
@@ -51,7 +51,8 @@ record RestartRun(int entries, int valueBytes, int rounds) {
             List<Double> sorted = seconds.stream().sorted().toList();
             System.out.printf(
                     Locale.ROOT,
-                    "%d entries, %d restarts of all nodes, s until every shard serves, min/median/max: %.2f/%.2f/%.2f%n",
+                    "%d entries, %d restarts of all nodes, s until every shard serves, min/median/max:"
+                            + " %.2f/%.2f/%.2f%n",
                     entries,
                     rounds,
                     sorted.get(0),

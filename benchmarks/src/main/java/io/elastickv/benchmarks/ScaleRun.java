@@ -25,7 +25,10 @@ final class ScaleRun {
     private static final int SHARDS = 16;
     private static final int SLOTS = 16384;
     private static final int SERVING_SECONDS = 15;
-    /** A shard as the cluster was formed with. The load is uniform, so slots say how much there is of it, and of the data. */
+    /**
+     * A shard as the cluster was formed with. The load is uniform, so slots say how much there is of it, and of the
+     * data.
+     */
     private static final double SLOTS_OF_SHARD = (double) SLOTS / SHARDS;
 
     private final int outstanding;
@@ -123,7 +126,8 @@ final class ScaleRun {
         }
         System.out.printf(
                 Locale.ROOT,
-                "%s: %.1f s, %.1f replicas moved, %.2f of the least possible %.1f; p99 %.2f times, throughput %.2f times that"
+                "%s: %.1f s, %.1f replicas moved, %.2f of the least possible %.1f; p99 %.2f times,"
+                        + " throughput %.2f times that"
                         + " before; failed %d; leaders %s; operations %s%n",
                 name,
                 seconds,

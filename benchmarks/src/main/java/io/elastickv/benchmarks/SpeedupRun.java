@@ -5,7 +5,9 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 
-/** The same uniform load on a cluster and on one with twice its nodes, in turns: how much more the larger one serves. */
+/**
+ * The same uniform load on a cluster and on one with twice its nodes, in turns: how much more the larger one serves.
+ */
 record SpeedupRun(int nodes, int outstanding, CpuQuota quota, Duration warming, Duration window, int rounds) {
 
     private static final int KEYS = 20_000;

@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * Puts and gets, each with several numbers of outstanding operations, how often each node synced its log meanwhile and how
- * many writes shared a sync, and what this machine needs for a synced append and a loopback round trip, to compare with.
+ * Puts and gets, each with several numbers of outstanding operations, how often each node synced its log meanwhile and
+ * how many writes shared a sync, and what this machine needs for a synced append and a loopback round trip, to compare
+ * with.
  *
  * @param kinds which operations
  * @param outstanding how many operations are under way at a time

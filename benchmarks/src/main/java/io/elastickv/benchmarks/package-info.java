@@ -1,4 +1,8 @@
-/** Measures a whole cluster in one process. */
+/**
+ * Measures a whole cluster in one process.
+ *
+ * <p>Large because each measurement has a class.
+ */
 @NullMarked
 package io.elastickv.benchmarks;
 

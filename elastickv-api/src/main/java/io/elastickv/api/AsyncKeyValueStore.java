@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * The store with futures; {@link #blocking()} is the same store without.
  *
  * <p>What {@link KeyValueStore} says holds here too; exceptions arrive through the future. Invalid arguments fail the
- * future as well. Futures complete on the node's callback executor, never on one of its internal threads, so a dependent
- * stage may take its time without holding up the node, though not other callbacks. Cancelling a future does not stop
- * the operation. Thread-safe.
+ * future as well. Futures complete on the node's callback executor, never on one of its internal threads, so a
+ * dependent stage may take its time without holding up the node, though not other callbacks. Cancelling a future does
+ * not stop the operation. Thread-safe.
  */
 public interface AsyncKeyValueStore {
 

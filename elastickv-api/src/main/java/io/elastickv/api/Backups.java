@@ -8,8 +8,8 @@ import java.time.Duration;
  * kept, they are given anew where the keys are restored. Works from members and from storage-less nodes; the file is on
  * the machine of the node that is asked. All methods block. Thread-safe.
  *
- * <p>What goes wrong with the file itself, such as a full disk, is an {@link java.io.UncheckedIOException} whose message
- * names the file and what to do.
+ * <p>What goes wrong with the file itself, such as a full disk, is an {@link java.io.UncheckedIOException} whose
+ * message names the file and what to do.
  */
 public interface Backups {
 
@@ -28,8 +28,8 @@ public interface Backups {
 
     /**
      * Writes the keys of a backup into the cluster, which may have any number of nodes and shards. The whole file is
-     * verified before anything is written. A key whose time to expire has passed is not restored. An import that did not
-     * get through is repeated with {@link ImportMode#OVER_EXISTING}: doing it twice does no harm.
+     * verified before anything is written. A key whose time to expire has passed is not restored. An import that did
+     * not get through is repeated with {@link ImportMode#OVER_EXISTING}: doing it twice does no harm.
      *
      * <p>It is not one step: who reads meanwhile sees a part of the keys.
      *

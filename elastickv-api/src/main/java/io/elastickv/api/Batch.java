@@ -52,8 +52,8 @@ public final class Batch {
     public record Expire(Bytes key, Expiry expiry) implements Step {}
 
     /**
-     * Adds to the integer that a key holds, as {@link KeyValueStore#increment(Bytes, long, Expiry)} does; when the value is no
-     * integer, or the result does not fit, this step alone has no effect.
+     * Adds to the integer that a key holds, as {@link KeyValueStore#increment(Bytes, long, Expiry)} does; when the
+     * value is no integer, or the result does not fit, this step alone has no effect.
      *
      * @param key the key
      * @param delta what to add

@@ -3,7 +3,8 @@ package io.elastickv.api;
 import java.util.Optional;
 
 /**
- * Something that happened in the cluster. Later versions add kinds of events, so this type is not sealed: a listener ignores those that it does not know. Changes of operations, members and settings are told on every node.
+ * Something that happened in the cluster. Later versions add kinds of events, so this type is not sealed: a listener
+ * ignores those that it does not know. Changes of operations, members and settings are told on every node.
  */
 public interface ClusterEvent {
 

@@ -4,7 +4,10 @@ package io.elastickv.api;
 @FunctionalInterface
 public interface ClusterListener {
 
-    /** Called on the node's callback executor, one event at a time and in order; an exception is logged and otherwise ignored. */
+    /**
+     * Called on the node's callback executor, one event at a time and in order; an exception is logged and otherwise
+     * ignored.
+     */
     void onEvent(ClusterEvent event);
 
     /** A listener's subscription. */

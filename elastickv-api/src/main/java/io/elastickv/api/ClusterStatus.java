@@ -7,7 +7,8 @@ import java.util.Optional;
 /**
  * What a node knew of its cluster at one time. Immutable.
  *
- * <p>These are interfaces so that later versions can add to them: a record cannot get another component without breaking the programs that construct or deconstruct it.
+ * <p>These are interfaces so that later versions can add to them: a record cannot get another component without
+ * breaking the programs that construct or deconstruct it.
  */
 public interface ClusterStatus {
 

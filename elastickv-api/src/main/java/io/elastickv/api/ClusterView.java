@@ -59,12 +59,12 @@ public interface ClusterView {
     }
 
     /**
-     * Whether {@code node} has all that it is to have, and whether it may stop now, each with what speaks against it. Asked of the
-     * leaders of all shards; blocks for at most {@code timeout}, and seldom for longer than a heartbeat. What cannot be found out in
-     * that time speaks against both.
+     * Whether {@code node} has all that it is to have, and whether it may stop now, each with what speaks against it.
+     * Asked of the leaders of all shards; blocks for at most {@code timeout}, and seldom for longer than a heartbeat.
+     * What cannot be found out in that time speaks against both.
      *
-     * <p>To restart nodes one by one, stop a node when {@link Readiness#mayStop}, and go on to the next one when it is back and
-     * {@link Readiness#isReady}: nothing is lost then, even if each comes back with an empty directory.
+     * <p>To restart nodes one by one, stop a node when {@link Readiness#mayStop}, and go on to the next one when it is
+     * back and {@link Readiness#isReady}: nothing is lost then, even if each comes back with an empty directory.
      *
      * @throws InvalidRequestException if {@code node} is not known
      */
@@ -73,41 +73,44 @@ public interface ClusterView {
     }
 
     /**
-     * The shards that can elect no leader any more, because a majority of their replicas is lost, and what is left of each. Changes
-     * nothing: it is the dry run of {@link ClusterAdmin#goOnWithout}. Blocks for at most {@code timeout}.
+     * The shards that can elect no leader any more, because a majority of their replicas is lost, and what is left of
+     * each. Changes nothing: it is the dry run of {@link ClusterAdmin#goOnWithout}. Blocks for at most {@code timeout}.
      *
-     * @param lostNodes the nodes whose data will never come back. Those that have come back with empty directories need not be
-     *     named
+     * @param lostNodes the nodes whose data will never come back. Those that have come back with empty directories need
+     *     not be named
      * @throws InvalidRequestException if one of them is no member, or is connected with its data
-     * @throws UnavailableException if a member that is not named does not answer in time: it may have what seems to be lost
+     * @throws UnavailableException if a member that is not named does not answer in time: it may have what seems to be
+     *     lost
      */
     default List<LostMajority> lostMajorities(Set<String> lostNodes, Duration timeout) {
         throw new UnsupportedOperationException("lostMajorities");
     }
 
     /**
-     * What nodes and shards have to do, asked of the leader of the catalog, to which all nodes report each second; blocks for
-     * at most {@code timeout}.
+     * What nodes and shards have to do, asked of the leader of the catalog, to which all nodes report each second;
+     * blocks for at most {@code timeout}.
      *
      * @throws UnavailableException if it does not answer in time
      */
     ClusterLoads loads(Duration timeout);
 
     /**
-     * The operations per second of each slot, reads and writes, as means over about three seconds; asked like {@link
-     * #loads}.
+     * The operations per second of each slot, reads and writes, as means over about three seconds; asked like
+     * {@link #loads}.
      *
      * @return one figure per slot, {@link KeySlot#COUNT} in all; the array is the caller's
      * @throws UnavailableException if there is no answer in time
      */
     double[] slotLoads(Duration timeout);
 
-    /** The operations that are running and the newest ones that have ended, up to 200; in the order of their numbers. */
+    /**
+     * The operations that are running and the newest ones that have ended, up to 200; in the order of their numbers.
+     */
     List<OperationInfo> operations();
 
     /**
-     * What would be done to the placement now, and why; changes nothing. Asked of the leader of the catalog; blocks for at
-     * most {@code timeout}.
+     * What would be done to the placement now, and why; changes nothing. Asked of the leader of the catalog; blocks for
+     * at most {@code timeout}.
      *
      * @throws UnavailableException if it does not answer in time
      */
@@ -116,12 +119,15 @@ public interface ClusterView {
     /** How much is done to the placement without being asked. */
     Automation automation();
 
-    /** How many replicas each shard should have; it has fewer while there are fewer nodes. 0 until the cluster has formed. */
+    /**
+     * How many replicas each shard should have; it has fewer while there are fewer nodes. 0 until the cluster has
+     * formed.
+     */
     int replicationFactor();
 
     /**
-     * Attaches a named text to this node that all nodes see in {@link NodeInfo#attributes()} within about a second, such
-     * as the address of an adapter. It is gone with the process. Name and value have at most 256 characters.
+     * Attaches a named text to this node that all nodes see in {@link NodeInfo#attributes()} within about a second,
+     * such as the address of an adapter. It is gone with the process. Name and value have at most 256 characters.
      */
     void setAttribute(String name, String value);
 
@@ -136,7 +142,8 @@ public interface ClusterView {
     }
 
     /**
-     * Tells {@code listener} what happens from now on, until the result is closed. If the node has failed already, it is told so.
+     * Tells {@code listener} what happens from now on, until the result is closed. If the node has failed already, it
+     * is told so.
      *
      * @throws UnsupportedOperationException by a view that was written before there was this method
      */

@@ -57,7 +57,10 @@ public sealed interface Condition {
         return new VersionIs(version);
     }
 
-    /** The key exists with the value and the expiry that were seen. A change of the expiry alone leaves the version as it is. */
+    /**
+     * The key exists with the value and the expiry that were seen. A change of the expiry alone leaves the version as
+     * it is.
+     */
     static Condition unchanged(VersionedValue seen) {
         return new Unchanged(seen.version(), seen.expiresAt());
     }

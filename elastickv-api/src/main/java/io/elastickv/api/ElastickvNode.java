@@ -40,8 +40,9 @@ public interface ElastickvNode extends AutoCloseable {
     NodeMetrics metrics();
 
     /**
-     * Waits until the cluster has formed and this node knows a leader of every shard; if it came back with an empty directory, also
-     * until its replicas are made anew. Nothing has to wait for it: operations wait by themselves, each until its own timeout.
+     * Waits until the cluster has formed and this node knows a leader of every shard; if it came back with an empty
+     * directory, also until its replicas are made anew. Nothing has to wait for it: operations wait by themselves, each
+     * until its own timeout.
      *
      * <p>A deployment that restarts one node after the other asks {@link ClusterView#readiness} in between.
      *

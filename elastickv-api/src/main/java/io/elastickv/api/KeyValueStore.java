@@ -56,9 +56,7 @@ public interface KeyValueStore {
     @Deprecated
     Optional<KeyInfo> describe(Bytes key);
 
-    /**
-     * Reads several keys, each linearizably; all at one point in time if they share a slot, as the result says.
-     */
+    /** Reads several keys, each linearizably; all at one point in time if they share a slot, as the result says. */
     MultiGetResult getAll(Collection<Bytes> keys);
 
     /**
@@ -68,9 +66,7 @@ public interface KeyValueStore {
      */
     long put(Bytes key, Bytes value);
 
-    /**
-     * Writes a key as {@code options} say.
-     */
+    /** Writes a key as {@code options} say. */
     WriteResult put(Bytes key, Bytes value, PutOptions options);
 
     /**
@@ -93,7 +89,8 @@ public interface KeyValueStore {
     WriteResult compareAndSet(Bytes key, long expectedVersion, Bytes value);
 
     /**
-     * Writes a key if it exists with {@code expectedValue}. The expiry stays. The key and both values may have 31 MiB together.
+     * Writes a key if it exists with {@code expectedValue}. The expiry stays. The key and both values may have 31 MiB
+     * together.
      */
     WriteResult compareAndSet(Bytes key, Bytes expectedValue, Bytes value);
 
@@ -111,22 +108,20 @@ public interface KeyValueStore {
      */
     WriteResult delete(Bytes key, Condition condition);
 
-    /**
-     * Deletes a key and returns what it had.
-     */
+    /** Deletes a key and returns what it had. */
     Optional<VersionedValue> getAndDelete(Bytes key);
 
     /**
-     * Adds {@code delta} to the decimal 64-bit integer that the key holds as text; a key that does not exist counts as 0. The expiry
-     * stays.
+     * Adds {@code delta} to the decimal 64-bit integer that the key holds as text; a key that does not exist counts as
+     * 0. The expiry stays.
      *
      * @return the new value; {@link InvalidRequestException} says if the value is no integer or the result does not fit
      */
     long increment(Bytes key, long delta);
 
     /**
-     * As {@link #increment(Bytes, long)}, but a key that does not exist is made with {@code expiryOfNew}, in the same step: so a
-     * counter of a period, such as a rate limiter's, always ends. The expiry of a key that exists stays.
+     * As {@link #increment(Bytes, long)}, but a key that does not exist is made with {@code expiryOfNew}, in the same
+     * step: so a counter of a period, such as a rate limiter's, always ends. The expiry of a key that exists stays.
      *
      * <p>{@link UnavailableException} says if a node of the cluster runs a version that does not understand it.
      *
@@ -165,8 +160,8 @@ public interface KeyValueStore {
     boolean persist(Bytes key);
 
     /**
-     * Writes several keys, without expiry; all at one point in time if they share a slot, as the result says. If it fails
-     * after a part was written, {@link OutcomeUnknownException} says so.
+     * Writes several keys, without expiry; all at one point in time if they share a slot, as the result says. If it
+     * fails after a part was written, {@link OutcomeUnknownException} says so.
      */
     MultiPutResult putAll(Map<Bytes, Bytes> entries);
 
@@ -179,19 +174,21 @@ public interface KeyValueStore {
     long deleteAll(Collection<Bytes> keys);
 
     /**
-     * Runs conditions and steps on keys of one slot as one atomic step.
-     * {@link InvalidRequestException} with {@code CROSS_SLOT} says if the keys are in different slots
+     * Runs conditions and steps on keys of one slot as one atomic step. {@link InvalidRequestException} with
+     * {@code CROSS_SLOT} says if the keys are in different slots
      */
     BatchResult execute(Batch batch);
 
     /**
-     * Returns about {@code limit} keys (1 to 10,000) from {@code cursor} on; see {@link ScanCursor} for what a scan promises.
+     * Returns about {@code limit} keys (1 to 10,000) from {@code cursor} on; see {@link ScanCursor} for what a scan
+     * promises.
      */
     ScanPage scan(ScanCursor cursor, int limit);
 
     /**
-     * All keys, in no particular order. Each iterator is a {@link #scan} of its own, with the promises of {@link ScanCursor}, and holds one page at a time. It throws what {@code scan} throws, and may be
-     * asked again afterwards.
+     * All keys, in no particular order. Each iterator is a {@link #scan} of its own, with the promises of
+     * {@link ScanCursor}, and holds one page at a time. It throws what {@code scan} throws, and may be asked again
+     * afterwards.
      */
     default Iterable<Bytes> keys() {
         return () -> new KeyIterator(this);
@@ -226,14 +223,12 @@ public interface KeyValueStore {
     @Deprecated
     List<Bytes> keysOfSlot(int slot, int limit);
 
-    /**
-     * Returns some key, chosen at random but not uniformly; empty if there is none.
-     */
+    /** Returns some key, chosen at random but not uniformly; empty if there is none. */
     Optional<Bytes> randomKey();
 
     /**
-     * Deletes all keys: at one point in time for each shard, not over all of them. If it fails after a part was deleted,
-     * {@link OutcomeUnknownException} says so.
+     * Deletes all keys: at one point in time for each shard, not over all of them. If it fails after a part was
+     * deleted, {@link OutcomeUnknownException} says so.
      */
     void clear();
 }

@@ -5,14 +5,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A shard that can elect no leader any more, because a majority of its replicas is lost, and what is left of it; see {@link
- * ClusterView#lostMajorities}.
+ * A shard that can elect no leader any more, because a majority of its replicas is lost, and what is left of it; see
+ * {@link ClusterView#lostMajorities}.
  *
  * @param shard what it is called: {@code shard 3}, or {@code the catalog}, which knows where everything is
  * @param lostNodes the nodes that have lost their replicas of it, or the end of them with the memory of their machines
- * @param survivor the node with the most complete replica that is left, from which it could go on; empty if none is left
+ * @param survivor the node with the most complete replica that is left, from which it could go on; empty if none is
+ *     left
  * @param lastEntry the last entry in that replica's log
- * @param completeUntil what was acknowledged before is there, by the clock of who led the shard then; what came later may be lost
+ * @param completeUntil what was acknowledged before is there, by the clock of who led the shard then; what came later
+ *     may be lost
  */
 public record LostMajority(
         String shard, List<String> lostNodes, Optional<String> survivor, long lastEntry, Instant completeUntil) {

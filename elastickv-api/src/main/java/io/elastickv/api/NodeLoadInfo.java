@@ -9,8 +9,8 @@ import java.util.Objects;
  * @param readsPerSecond reads that its replicas served
  * @param writesPerSecond writes that it took as a leader
  * @param bytesPerSecond bytes of keys and values that it read, or wrote as a leader
- * @param load what the planner weighs, in terms of the mean of all active nodes: 1.3 is 30 % above it; 0 if nothing has any
- *     load
+ * @param load what the planner weighs, in terms of the mean of all active nodes: 1.3 is 30 % above it; 0 if nothing has
+ *     any load
  * @param leaders how many shards it leads
  * @param replicas how many replicas it has
  * @param storedBytes about how much data these have

@@ -1,8 +1,9 @@
 package io.elastickv.api;
 
 /**
- * What a node has done with its disk since it was started, and what it does now. All numbers but {@code checkpointsRunning} only
- * grow; they are read one after the other, so they may differ by what happens meanwhile. All are zero on a storage-less node.
+ * What a node has done with its disk since it was started, and what it does now. All numbers but
+ * {@code checkpointsRunning} only grow; they are read one after the other, so they may differ by what happens
+ * meanwhile. All are zero on a storage-less node.
  *
  * @param logSyncs how often a file of the write-ahead log was synced
  * @param logCommits how many group commits were written to it, each one write and one sync

@@ -7,14 +7,14 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Something that is or was done to the placement. Operations are persisted: one that has begun is brought to its end, or
- * undone, whichever nodes fail meanwhile.
+ * Something that is or was done to the placement. Operations are persisted: one that has begun is brought to its end,
+ * or undone, whichever nodes fail meanwhile.
  *
  * @param id its number; later operations have larger ones
  * @param kind what is done
  * @param shard the shard it concerns; empty if it concerns a whole node, or the catalog. Of a merge the left one
- * @param slots the slots that change hands: those of the new shard of a split, that of a relieved key. Empty for the other
- *     kinds
+ * @param slots the slots that change hands: those of the new shard of a split, that of a relieved key. Empty for the
+ *     other kinds
  * @param what what exactly, for people, such as "replica of shard 12 from n1 to n4"
  * @param reason why, in words and figures
  * @param by the rule that asked for it, such as "SPLIT", or "operator"

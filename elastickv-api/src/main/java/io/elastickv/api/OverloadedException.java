@@ -3,8 +3,8 @@ package io.elastickv.api;
 import java.time.Duration;
 
 /**
- * More work is waiting than the node or the leader of the shard admits, or more of it for a single hot key. The operation had no
- * effect. Try again after {@link #retryAfter()}.
+ * More work is waiting than the node or the leader of the shard admits, or more of it for a single hot key. The
+ * operation had no effect. Try again after {@link #retryAfter()}.
  */
 public final class OverloadedException extends NotAppliedException {
 

@@ -4,15 +4,17 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * When the cluster wants more or fewer nodes. It goes by the operations per second of all nodes, in terms of what they can do:
- * their utilisation.
+ * When the cluster wants more or fewer nodes. It goes by the operations per second of all nodes, in terms of what they
+ * can do: their utilisation.
  *
- * <p>Above {@code targetUtilisation} for {@code addAfter}, so many nodes are asked for that it is not above it any more. Nodes are drained
- * only if it has been so low for {@code removeAfter} that those that remain are clearly below the target, by {@link #SLACK}: what was just
- * removed is not asked for again. While nodes join, drain, or are missed, nothing is decided, but that a drain that leaves too few gets
- * another node; after a decision neither, for {@code cooldown}. Nodes fewer than {@code minNodes} are asked for at once.
+ * <p>Above {@code targetUtilisation} for {@code addAfter}, so many nodes are asked for that it is not above it any
+ * more. Nodes are drained only if it has been so low for {@code removeAfter} that those that remain are clearly below
+ * the target, by {@link #SLACK}: what was just removed is not asked for again. While nodes join, drain, or are missed,
+ * nothing is decided, but that a drain that leaves too few gets another node; after a decision neither, for
+ * {@code cooldown}. Nodes fewer than {@code minNodes} are asked for at once.
  *
- * @param operationsPerNode how many operations per second a node can do: measured with the application's load, on its machines
+ * @param operationsPerNode how many operations per second a node can do: measured with the application's load, on its
+ *     machines
  * @param targetUtilisation how much of that it should do, above 0 and up to 1
  * @param minNodes never fewer; nor fewer than there are replicas of each shard
  * @param maxNodes never more

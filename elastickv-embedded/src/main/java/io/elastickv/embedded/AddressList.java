@@ -18,8 +18,8 @@ final class AddressList {
     /**
      * Reads {@code host:port} any number of times.
      *
-     * @throws IllegalArgumentException naming {@code field} and what is wrong with it; also if there are texts and none of them
-     *     names anything, as when a variable of the environment is not set
+     * @throws IllegalArgumentException naming {@code field} and what is wrong with it; also if there are texts and none
+     *     of them names anything, as when a variable of the environment is not set
      */
     static List<PeerAddress> parse(String field, Collection<String> texts) {
         List<PeerAddress> parsed = new ArrayList<>();

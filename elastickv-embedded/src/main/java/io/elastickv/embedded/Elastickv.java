@@ -92,8 +92,8 @@ public final class Elastickv {
     }
 
     /**
-     * The addresses of all initial members, {@code host:port} each, the node's own among them; also several in one text, with
-     * commas between them. Default: none.
+     * The addresses of all initial members, {@code host:port} each, the node's own among them; also several in one
+     * text, with commas between them. Default: none.
      */
     public Elastickv seeds(String... addresses) {
         return seeds(Arrays.asList(addresses));
@@ -106,9 +106,10 @@ public final class Elastickv {
     }
 
     /**
-     * Joins the cluster that the nodes at these addresses, {@code host:port} each, are in, instead of forming one: any live
-     * member will do, so name several. The node stores data there and is given replicas. On later starts it returns to its
-     * cluster by what its data directory says. The cluster's number of shards and of replicas stand, not this node's.
+     * Joins the cluster that the nodes at these addresses, {@code host:port} each, are in, instead of forming one: any
+     * live member will do, so name several. The node stores data there and is given replicas. On later starts it
+     * returns to its cluster by what its data directory says. The cluster's number of shards and of replicas stand, not
+     * this node's.
      */
     public Elastickv join(String... addresses) {
         return join(Arrays.asList(addresses));
@@ -121,8 +122,9 @@ public final class Elastickv {
     }
 
     /**
-     * What fails together with this node, such as a rack or a data centre: letters, digits, {@code . _ -}, up to 64. The
-     * replicas of a shard are put into different zones where there are enough. Default: none, which is a zone of its own.
+     * What fails together with this node, such as a rack or a data centre: letters, digits, {@code . _ -}, up to 64.
+     * The replicas of a shard are put into different zones where there are enough. Default: none, which is a zone of
+     * its own.
      */
     public Elastickv zone(String name) {
         this.zone = Objects.requireNonNull(name, "zone");
@@ -135,7 +137,10 @@ public final class Elastickv {
         return this;
     }
 
-    /** The node keeps no data: it only brings operations to the members, some of which {@link #seeds} or {@link #join} name. */
+    /**
+     * The node keeps no data: it only brings operations to the members, some of which {@link #seeds} or {@link #join}
+     * name.
+     */
     public Elastickv storageless() {
         this.storageless = true;
         return this;
@@ -184,18 +189,20 @@ public final class Elastickv {
     }
 
     /**
-     * Lets leaders answer linearizable reads at once, instead of asking a majority first whether they still lead. By default
-     * nothing is assumed of clocks, and each read waits for such a round of messages, together with the others that came
-     * meanwhile.
+     * Lets leaders answer linearizable reads at once, instead of asking a majority first whether they still lead. By
+     * default nothing is assumed of clocks, and each read waits for such a round of messages, together with the others
+     * that came meanwhile.
      *
-     * <p><b>It assumes that the monotonic clocks of all nodes run equally fast, but for a tenth.</b> Hardware keeps to that by far,
-     * and neither a wrong time of day nor a pause of a process matters. But where a virtual machine is stopped together with
-     * its clock and goes on later, as when it is suspended, moved or restored from a snapshot, its node may for a moment
-     * answer reads with values that others have replaced meanwhile. Writes are safe in any case.
+     * <p><b>It assumes that the monotonic clocks of all nodes run equally fast, but for a tenth.</b> Hardware keeps to
+     * that by far, and neither a wrong time of day nor a pause of a process matters. But where a virtual machine is
+     * stopped together with its clock and goes on later, as when it is suspended, moved or restored from a snapshot,
+     * its node may for a moment answer reads with values that others have replaced meanwhile. Writes are safe in any
+     * case.
      *
-     * <p>To be set on all nodes: one without it promises its leaders nothing, and where a majority does not promise, they ask as
-     * before. A lease lasts three tenths of an {@link #electionTimeout}, at most 0.3 s. Nobody else is elected before it is over, so
-     * after a crash the next leader comes up to half a second later; and for 0.3 s after its start a node elects nobody.
+     * <p>To be set on all nodes: one without it promises its leaders nothing, and where a majority does not promise,
+     * they ask as before. A lease lasts three tenths of an {@link #electionTimeout}, at most 0.3 s. Nobody else is
+     * elected before it is over, so after a crash the next leader comes up to half a second later; and for 0.3 s after
+     * its start a node elects nobody.
      */
     public Elastickv leaseReads() {
         this.leaseReads = true;
@@ -209,8 +216,8 @@ public final class Elastickv {
     }
 
     /**
-     * How many operations may be under way. More futures are refused with {@link io.elastickv.api.OverloadedException}; blocking
-     * calls wait for room until their timeout. Default: 65,536.
+     * How many operations may be under way. More futures are refused with {@link io.elastickv.api.OverloadedException};
+     * blocking calls wait for room until their timeout. Default: 65,536.
      */
     public Elastickv maxPendingOperations(int count) {
         this.maxPendingOperations = count;
@@ -218,9 +225,9 @@ public final class Elastickv {
     }
 
     /**
-     * How many bytes the pending operations may hold before more are refused. Default: an eighth of the heap that 64 MiB leave
-     * free, 256 MiB at most. More than a quarter of it does not fit beside what becomes of the operations: then it is a
-     * quarter, and a warning says so.
+     * How many bytes the pending operations may hold before more are refused. Default: an eighth of the heap that 64
+     * MiB leave free, 256 MiB at most. More than a quarter of it does not fit beside what becomes of the operations:
+     * then it is a quarter, and a warning says so.
      */
     public Elastickv maxPendingBytes(long bytes) {
         this.maxPendingBytes = bytes;
@@ -228,8 +235,8 @@ public final class Elastickv {
     }
 
     /**
-     * Completes futures and calls listeners. What it refuses, or would run on the thread that hands it over, runs on daemon
-     * threads of the node; they run all by default.
+     * Completes futures and calls listeners. What it refuses, or would run on the thread that hands it over, runs on
+     * daemon threads of the node; they run all by default.
      */
     public Elastickv callbackExecutor(Executor executor) {
         this.callbackExecutor = Objects.requireNonNull(executor, "callbackExecutor");
@@ -248,10 +255,10 @@ public final class Elastickv {
     }
 
     /**
-     * When a shard's replica is written to a checkpoint, so that a restart need not replay what came before and the log can
-     * let it go: when its log has grown by {@code minimumBytes} and by the size of its last checkpoint, or when it keeps the
-     * node's whole log, larger than {@code logLimitBytes}, from letting go. Defaults: 16 MiB and 512 MiB. Smaller ones make
-     * restarts faster and cost more writing.
+     * When a shard's replica is written to a checkpoint, so that a restart need not replay what came before and the log
+     * can let it go: when its log has grown by {@code minimumBytes} and by the size of its last checkpoint, or when it
+     * keeps the node's whole log, larger than {@code logLimitBytes}, from letting go. Defaults: 16 MiB and 512 MiB.
+     * Smaller ones make restarts faster and cost more writing.
      */
     public Elastickv checkpoints(long minimumBytes, long logLimitBytes) {
         this.checkpoints = new CheckpointPolicy(
@@ -263,8 +270,8 @@ public final class Elastickv {
     }
 
     /**
-     * After how long of silence the replicas of a node are made anew on others; until then it is expected to come back, and
-     * nothing moves. The same on all nodes. Default: 5 minutes, longer than a restart.
+     * After how long of silence the replicas of a node are made anew on others; until then it is expected to come back,
+     * and nothing moves. The same on all nodes. Default: 5 minutes, longer than a restart.
      */
     public Elastickv replaceDeadNodesAfter(Duration silence) {
         this.replaceAfter = Objects.requireNonNull(silence, "silence");
@@ -272,8 +279,8 @@ public final class Elastickv {
     }
 
     /**
-     * When load is spread over the nodes. The same on all nodes, as the one that leads the catalog decides for all. Default:
-     * {@link LoadSpreading#WHEN_SATURATED}.
+     * When load is spread over the nodes. The same on all nodes, as the one that leads the catalog decides for all.
+     * Default: {@link LoadSpreading#WHEN_SATURATED}.
      */
     public Elastickv spreadLoad(LoadSpreading when) {
         this.spreading = Objects.requireNonNull(when, "spreadLoad");
@@ -281,8 +288,9 @@ public final class Elastickv {
     }
 
     /**
-     * Lets the cluster say when it needs more or fewer nodes, and the application start and stop them. Given to several nodes, or
-     * all, one at a time uses it: the one that leads the catalog. Default: nodes come and go as they are started and drained.
+     * Lets the cluster say when it needs more or fewer nodes, and the application start and stop them. Given to several
+     * nodes, or all, one at a time uses it: the one that leads the catalog. Default: nodes come and go as they are
+     * started and drained.
      */
     public Elastickv scaling(ScalingPolicy policy, NodeProvisioner provisioner) {
         this.scaling = new NodeConfig.Scaling(
@@ -290,7 +298,10 @@ public final class Elastickv {
         return this;
     }
 
-    /** Answers {@code jmx=RAFT} of JGroups' probe on this TCP port of the loopback interface, with what JMX shows of each replica. Default: 0, no such port. */
+    /**
+     * Answers {@code jmx=RAFT} of JGroups' probe on this TCP port of the loopback interface, with what JMX shows of
+     * each replica. Default: 0, no such port.
+     */
     public Elastickv probePort(int loopbackPort) {
         this.probePort = loopbackPort;
         return this;
@@ -327,13 +338,14 @@ public final class Elastickv {
     }
 
     /**
-     * Starts the node. Returns as soon as its network is up and what it has stored is read, a second or so for each gigabyte:
-     * operations wait for the cluster to form, each until its timeout; {@link ElastickvNode#awaitReady} waits for it explicitly.
+     * Starts the node. Returns as soon as its network is up and what it has stored is read, a second or so for each
+     * gigabyte: operations wait for the cluster to form, each until its timeout; {@link ElastickvNode#awaitReady} waits
+     * for it explicitly.
      *
      * @throws IllegalArgumentException if a field has a value that it cannot have, or two contradict each other; the
      *     message names them
-     * @throws IllegalStateException if the port is in use, the directory cannot be used, its data cannot be read, or the
-     *     JVM lacks the flags of {@link StorageEngine#OFF_HEAP}; the message says what to do
+     * @throws IllegalStateException if the port is in use, the directory cannot be used, its data cannot be read, or
+     *     the JVM lacks the flags of {@link StorageEngine#OFF_HEAP}; the message says what to do
      */
     public ElastickvNode start() {
         return EmbeddedNode.start(check());

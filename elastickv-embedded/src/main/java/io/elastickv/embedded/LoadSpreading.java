@@ -1,8 +1,9 @@
 package io.elastickv.embedded;
 
 /**
- * When load is a reason to split shards, to move them and their leaderships, and to relieve hot keys. Spread load costs more in
- * all, as fewer operations share each write to the log and each message, so it pays only where a node can do no more.
+ * When load is a reason to split shards, to move them and their leaderships, and to relieve hot keys. Spread load costs
+ * more in all, as fewer operations share each write to the log and each message, so it pays only where a node can do no
+ * more.
  */
 public enum LoadSpreading {
     /** A node is short of processors, disk or network bandwidth while another one has some to spare. The default. */

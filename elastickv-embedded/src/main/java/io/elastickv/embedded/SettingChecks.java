@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses what settings of a node cannot be, with an {@link IllegalArgumentException} that names the setting, its value, and what to
- * do.
+ * Refuses what settings of a node cannot be, with an {@link IllegalArgumentException} that names the setting, its
+ * value, and what to do.
  */
 final class SettingChecks {
 

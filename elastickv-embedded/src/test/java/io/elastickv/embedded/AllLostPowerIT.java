@@ -26,9 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * All machines of a cluster with {@link Durability#MEMORY} lose power, and their nodes are started with {@link
- * Elastickv#acceptMemoryLoss()}. Each disk has the log as the operating system wrote it back last, of some machines an earlier
- * one than of others, and checkpoints, which are always synced, from after that. The simulation has the same with many seeds.
+ * All machines of a cluster with {@link Durability#MEMORY} lose power, and their nodes are started with
+ * {@link Elastickv#acceptMemoryLoss()}. Each disk has the log as the operating system wrote it back last, of some
+ * machines an earlier one than of others, and checkpoints, which are always synced, from after that. The simulation has
+ * the same with many seeds.
  */
 @Tag("slow")
 class AllLostPowerIT {

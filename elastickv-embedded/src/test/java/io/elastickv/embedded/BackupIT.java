@@ -78,8 +78,8 @@ class BackupIT {
     }
 
     /**
-     * Writes 1, 2, 3... to the same keys in the same order, each when the write before is acknowledged. At any moment the
-     * values along the chain do not grow, and differ by at most one.
+     * Writes 1, 2, 3... to the same keys in the same order, each when the write before is acknowledged. At any moment
+     * the values along the chain do not grow, and differ by at most one.
      */
     private static final class CausalChain implements AutoCloseable {
 

@@ -44,7 +44,10 @@ class CallbackExecutorIT {
         }
     }
 
-    /** As many pools are made that are to slow down whoever gives them work; here it waits for a task that waits for the node. */
+    /**
+     * As many pools are made that are to slow down whoever gives them work; here it waits for a task that waits for the
+     * node.
+     */
     @Test
     void theNodeGoesOnWhileTheExecutorMakesItWait() throws Exception {
         CountDownLatch full = new CountDownLatch(1);

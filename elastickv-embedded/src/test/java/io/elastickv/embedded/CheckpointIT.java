@@ -192,7 +192,10 @@ class CheckpointIT {
         }
     }
 
-    /** Writes until the log of this member's only shard does not begin at its beginning any more: without a checkpoint it is lost. */
+    /**
+     * Writes until the log of this member's only shard does not begin at its beginning any more: without a checkpoint
+     * it is lost.
+     */
     private static void fillUntilTheLogNeedsACheckpoint(
             LocalCluster cluster, SplittableRandom random, Map<Bytes, Bytes> expected, int member) {
         do {
@@ -383,8 +386,7 @@ class CheckpointIT {
             checkpointFiles(cluster, 2, name -> name.endsWith(".bucket")).forEach(CheckpointIT::flip);
             cluster.restart(2);
             // It has nothing yet: even a read of any staleness has to go elsewhere. Once the state arrives, what is
-            // read may be
-            // older than what all had agreed on, until the log after it is applied too; but never nothing.
+            // read may be older than what all had agreed on, until the log after it is applied too; but never nothing.
             agreed.forEach((key, newest) -> {
                 VersionedValue read = cluster.store(2)
                         .get(key, ReadConsistency.local())

@@ -12,8 +12,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Writes a few hundred keys of different kinds, knows what the store must contain, and compares. One writer at a time; a failed
- * write is an error, so that the content is never in doubt.
+ * Writes a few hundred keys of different kinds, knows what the store must contain, and compares. One writer at a time;
+ * a failed write is an error, so that the content is never in doubt.
  */
 final class ContentModel {
 

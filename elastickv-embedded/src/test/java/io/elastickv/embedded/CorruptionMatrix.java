@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Damages one member's files while it is down, one damage at a time, and starts it again: it may repair them, refuse to start
- * with a message that helps, or not notice, but never answer wrongly. After each damage the member's whole content, as it has it
- * itself, must be what was written. A refused member gets its file back, so the cluster is whole again for the next.
+ * Damages one member's files while it is down, one damage at a time, and starts it again: it may repair them, refuse to
+ * start with a message that helps, or not notice, but never answer wrongly. After each damage the member's whole
+ * content, as it has it itself, must be what was written. A refused member gets its file back, so the cluster is whole
+ * again for the next.
  */
 final class CorruptionMatrix implements AutoCloseable {
 
@@ -50,8 +51,9 @@ final class CorruptionMatrix implements AutoCloseable {
     private static final Pattern ONLY = Pattern.compile(System.getProperty("elastickv.corruption.only", ""));
 
     /** Words that tell an operator what to do. */
-    private static final Pattern REMEDY = Pattern.compile(
-            "restore|copy|empty director|remove|delete|replace|restart|correct the|use the version|give this node|wipe");
+    private static final Pattern REMEDY =
+            Pattern.compile("restore|copy|empty director|remove|delete|replace|restart|correct the|use the version|give"
+                    + " this node|wipe");
 
     /** What a node says of damage that it gets over. */
     private static final Pattern MENTIONS_DAMAGE = Pattern.compile(
@@ -176,8 +178,8 @@ final class CorruptionMatrix implements AutoCloseable {
     }
 
     /**
-     * Ends the victim and leaves its files as a SIGKILL would: without what the log writes at its end. It is cut off first, so
-     * that it can promise nothing to anybody after the copy was taken.
+     * Ends the victim and leaves its files as a SIGKILL would: without what the log writes at its end. It is cut off
+     * first, so that it can promise nothing to anybody after the copy was taken.
      */
     private void endAsIfKilled() {
         cluster.isolate(VICTIM);

@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Threads that increment a few counters through all running members, each thread through one as long as it runs, and know how often that was acknowledged, refused,
- * and of unknown outcome.
+ * Threads that increment a few counters through all running members, each thread through one as long as it runs, and
+ * know how often that was acknowledged, refused, and of unknown outcome.
  */
 final class CounterLoad implements AutoCloseable {
 

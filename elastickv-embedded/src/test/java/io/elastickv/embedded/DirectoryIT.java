@@ -19,7 +19,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Directories that cannot be used as they are: refused at the start, with the path and what to do; usable again afterwards. */
+/**
+ * Directories that cannot be used as they are: refused at the start, with the path and what to do; usable again
+ * afterwards.
+ */
 final class DirectoryIT {
 
     private static final Bytes KEY = Bytes.utf8("k");

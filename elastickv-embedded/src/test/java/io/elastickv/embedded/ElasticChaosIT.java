@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * As {@link ProcessChaosIT}, with five processes whose shards split, merge and move all the time: the leader of the catalog is
- * killed and paused in the middle of these as well.
+ * As {@link ProcessChaosIT}, with five processes whose shards split, merge and move all the time: the leader of the
+ * catalog is killed and paused in the middle of these as well.
  */
 final class ElasticChaosIT {
 

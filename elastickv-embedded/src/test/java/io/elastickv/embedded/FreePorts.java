@@ -11,10 +11,11 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Ports of the loopback interface that nobody listens on. Taken below the range from which systems give ports to outgoing
- * connections, so that none of these takes one between its choice and its use; each test process of one build has a range
- * of its own (system property {@code test.fork}, the number of the process); at random, so that builds beside one another
- * rarely choose the same; each once in this process. A collision is still possible, so users try again with others.
+ * Ports of the loopback interface that nobody listens on. Taken below the range from which systems give ports to
+ * outgoing connections, so that none of these takes one between its choice and its use; each test process of one build
+ * has a range of its own (system property {@code test.fork}, the number of the process); at random, so that builds
+ * beside one another rarely choose the same; each once in this process. A collision is still possible, so users try
+ * again with others.
  */
 public final class FreePorts {
 

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the stock protocol got wrong, as far as it can be seen through operations over real channels. The letters are those of
- * the list of hazards; the others are tested on the consensus core.
+ * What the stock protocol got wrong, as far as it can be seen through operations over real channels. The letters are
+ * those of the list of hazards; the others are tested on the consensus core.
  */
 final class HazardIT {
 
@@ -75,7 +75,10 @@ final class HazardIT {
         }
     }
 
-    /** B2, B3: acks from before the read, or two of one follower, confirmed it. A leader that hears only one way is not heard. */
+    /**
+     * B2, B3: acks from before the read, or two of one follower, confirmed it. A leader that hears only one way is not
+     * heard.
+     */
     @Test
     void aLeaderThatOnlyHearsAnswersNothing() {
         cluster.store(0).put(KEY, KEY);

@@ -16,7 +16,9 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** All load is in one shard of three real nodes, which share the processors: for one of them there are no others to win. */
+/**
+ * All load is in one shard of three real nodes, which share the processors: for one of them there are no others to win.
+ */
 final class HotShardIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);

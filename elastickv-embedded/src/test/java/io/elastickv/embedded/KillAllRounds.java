@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * Three processes under write load, all killed with SIGKILL at once, again and again: every acknowledged write must be there, no
- * increment may count twice. Prints how long it took to serve again.
+ * Three processes under write load, all killed with SIGKILL at once, again and again: every acknowledged write must be
+ * there, no increment may count twice. Prints how long it took to serve again.
  *
  * @param entries how many entries are there before
  * @param rounds how often all are killed
@@ -67,7 +67,8 @@ record KillAllRounds(
                     PutLoad.checkEntries(cluster.client().store(), sample(random));
                     System.out.printf(
                             Locale.ROOT,
-                            "round %d: killed after %d acknowledged puts; every shard written and read by the first member"
+                            "round %d: killed after %d acknowledged puts; every shard written and read"
+                                    + " by the first member"
                                     + " %.2f s after its start, by all %.2f s; %s: %s%n",
                             round,
                             before,

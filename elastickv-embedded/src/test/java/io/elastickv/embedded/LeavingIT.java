@@ -34,7 +34,9 @@ class LeavingIT {
     /** So long that a caller who has to wait for it is told from one whose leader hands over. */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
 
-    /** A node that is closed tries for so long to hand over what it leads; where it cannot, callers wait longer still. */
+    /**
+     * A node that is closed tries for so long to hand over what it leads; where it cannot, callers wait longer still.
+     */
     private static final Duration HAND_OVER = Duration.ofSeconds(2);
 
     /** Writes until it is over, and knows how long the longest write took. */

@@ -221,7 +221,10 @@ final class LifecycleIT {
         }
     }
 
-    /** All machines were restarted, and the one without its disk is up first: nobody can tell it yet that there is a cluster. */
+    /**
+     * All machines were restarted, and the one without its disk is up first: nobody can tell it yet that there is a
+     * cluster.
+     */
     @Test
     void aNodeLeavesTheEmptyClusterThatItFoundedWhenNobodyWasThere(@TempDir Path directory) {
         List<Integer> ports = FreePorts.choose(3);

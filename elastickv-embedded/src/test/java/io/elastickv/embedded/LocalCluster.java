@@ -32,14 +32,15 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster for tests: several nodes in this JVM, on free ports of the loopback interface, with real files, whose network
- * can be cut, whose nodes can be crashed and restarted, and whose clocks can be set. Members are numbered from 0 and named
- * {@code n0}, {@code n1} and so on.
+ * A cluster for tests: several nodes in this JVM, on free ports of the loopback interface, with real files, whose
+ * network can be cut, whose nodes can be crashed and restarted, and whose clocks can be set. Members are numbered from
+ * 0 and named {@code n0}, {@code n1} and so on.
  *
- * <p>What one JVM cannot show: a process that pauses (threads of one node cannot be stopped without the others'), and the
- * loss of what the operating system had not yet written. Those need processes of their own.
+ * <p>What one JVM cannot show: a process that pauses (threads of one node cannot be stopped without the others'), and
+ * the loss of what the operating system had not yet written. Those need processes of their own.
  *
- * <p>{@link #close()} fails if a thread of a node is left over. Thread-safe, but for start and restart of the same node.
+ * <p>{@link #close()} fails if a thread of a node is left over. Thread-safe, but for start and restart of the same
+ * node.
  */
 public final class LocalCluster implements AutoCloseable {
 
@@ -371,7 +372,9 @@ public final class LocalCluster implements AutoCloseable {
 
     // ---- the network
 
-    /** Only members of one group hear each other; those in no group form one of their own. Replaces earlier partitions. */
+    /**
+     * Only members of one group hear each other; those in no group form one of their own. Replaces earlier partitions.
+     */
     @SafeVarargs
     public final void partition(Set<Integer>... groups) {
         List<Set<String>> named = new ArrayList<>();
@@ -419,9 +422,9 @@ public final class LocalCluster implements AutoCloseable {
     // ---- life and death
 
     /**
-     * Crashes member {@code i}, as hard as one JVM allows: from one moment to the next nobody hears of it any more, so it can
-     * neither acknowledge nor hand anything over; then it is taken down, in the background. It is not SIGKILL: the other nodes
-     * see silence and not the end of connections, and what it had written without syncing survives.
+     * Crashes member {@code i}, as hard as one JVM allows: from one moment to the next nobody hears of it any more, so
+     * it can neither acknowledge nor hand anything over; then it is taken down, in the background. It is not SIGKILL:
+     * the other nodes see silence and not the end of connections, and what it had written without syncing survives.
      */
     public void crash(int i) {
         ElastickvNode node = node(i);

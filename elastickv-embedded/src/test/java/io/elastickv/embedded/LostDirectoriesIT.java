@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * All nodes of a cluster are started again, some with empty directories, in any order and at any distance: whoever remembers the
- * data decides, however slowly it comes back, and nobody is ever told that a key is absent.
+ * All nodes of a cluster are started again, some with empty directories, in any order and at any distance: whoever
+ * remembers the data decides, however slowly it comes back, and nobody is ever told that a key is absent.
  */
 @Tag("slow")
 final class LostDirectoriesIT {
@@ -260,7 +260,10 @@ final class LostDirectoriesIT {
         }
     }
 
-    /** Reads through whichever node is up, all the time: a key that was acknowledged may be out of reach, but not absent. */
+    /**
+     * Reads through whichever node is up, all the time: a key that was acknowledged may be out of reach, but not
+     * absent.
+     */
     private static final class Reader implements AutoCloseable {
 
         private final LocalCluster cluster;

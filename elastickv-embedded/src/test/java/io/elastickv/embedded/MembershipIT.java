@@ -500,7 +500,8 @@ final class MembershipIT {
                                 .hasMessageContaining("no leader is known for shards [0, 1]")
                                 .hasMessageContaining(
                                         "shard 0: no majority of its replicas remembers it: nodes [n1, n2] have"
-                                                + " lost the data directories with theirs, 1 of 3 replicas are left and 2 are needed."
+                                                + " lost the data directories with theirs, 1 of 3"
+                                                + " replicas are left and 2 are needed."
                                                 + " Restore the cluster from a backup"));
             }
             assertThatThrownBy(() ->

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Somebody starts a node under a name that is taken, by mistake: the one that has it serves on, and all others with it. */
+/**
+ * Somebody starts a node under a name that is taken, by mistake: the one that has it serves on, and all others with it.
+ */
 @SuppressWarnings("deprecation") // calls as programs of the first release do
 final class NameOfAnotherIT {
 

@@ -9,9 +9,9 @@ import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 
 /**
- * Does one fault after the other to a cluster of three: isolates members, cuts links one way, crashes and restarts members,
- * moves leaderships, lets clocks jump. Never more than one member is out of reach for good, so the cluster is expected to get
- * through.
+ * Does one fault after the other to a cluster of three: isolates members, cuts links one way, crashes and restarts
+ * members, moves leaderships, lets clocks jump. Never more than one member is out of reach for good, so the cluster is
+ * expected to get through.
  */
 final class Nemesis {
 

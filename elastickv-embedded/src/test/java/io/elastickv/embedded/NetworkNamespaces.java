@@ -14,12 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Machines that have a network of their own: a Linux network namespace for each, with its own address, all on one bridge, and
- * this process on the bridge as well. The links between any two can be cut, in one direction or both, and be made to lose
- * packets, by the kernel's packet filter: connections stay open and hear nothing, as when a cable is pulled.
+ * Machines that have a network of their own: a Linux network namespace for each, with its own address, all on one
+ * bridge, and this process on the bridge as well. The links between any two can be cut, in one direction or both, and
+ * be made to lose packets, by the kernel's packet filter: connections stay open and hear nothing, as when a cable is
+ * pulled.
  *
- * <p>Needs root, {@code ip} and {@code iptables}, and fails without. What it makes is named after this process and is removed
- * by {@link #close}, at the latest when this JVM ends; what a killed JVM left behind is removed by the next one. Not thread-safe.
+ * <p>Needs root, {@code ip} and {@code iptables}, and fails without. What it makes is named after this process and is
+ * removed by {@link #close}, at the latest when this JVM ends; what a killed JVM left behind is removed by the next
+ * one. Not thread-safe.
  */
 final class NetworkNamespaces implements Machines, AutoCloseable {
 
@@ -137,7 +139,10 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
         }
     }
 
-    /** The whole filter of a machine, replaced in one step. This process has none: the others drop what comes from it, and what goes to it. */
+    /**
+     * The whole filter of a machine, replaced in one step. This process has none: the others drop what comes from it,
+     * and what goes to it.
+     */
     private void filter(int member) {
         StringBuilder rules =
                 new StringBuilder("*filter\n:INPUT ACCEPT [0:0]\n:FORWARD ACCEPT [0:0]\n:OUTPUT ACCEPT [0:0]\n");

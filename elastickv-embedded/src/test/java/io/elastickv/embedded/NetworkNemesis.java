@@ -9,9 +9,9 @@ import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Partitions the network of a {@link ProcessCluster} on {@link NetworkNamespaces} at random: in halves, around one member, around
- * a leader, in one direction, so that two halves share one member, so that each member sees another majority; lets links lose
- * packets; and kills and pauses members while the network is so.
+ * Partitions the network of a {@link ProcessCluster} on {@link NetworkNamespaces} at random: in halves, around one
+ * member, around a leader, in one direction, so that two halves share one member, so that each member sees another
+ * majority; lets links lose packets; and kills and pauses members while the network is so.
  */
 final class NetworkNemesis {
 
@@ -35,9 +35,9 @@ final class NetworkNemesis {
     }
 
     /**
-     * Does faults for about {@code nanos}, waits until all members serve, and ends with one more partition, which it repairs
-     * before it returns: so what the caller sees next is how that heals, and not how long a process takes to start while all
-     * others are busy.
+     * Does faults for about {@code nanos}, waits until all members serve, and ends with one more partition, which it
+     * repairs before it returns: so what the caller sees next is how that heals, and not how long a process takes to
+     * start while all others are busy.
      *
      * @return what was done, in words
      */
@@ -71,7 +71,10 @@ final class NetworkNemesis {
         return log.toString();
     }
 
-    /** The longest time from the repair, or from the start of its node if that was later, until a member that was killed served. */
+    /**
+     * The longest time from the repair, or from the start of its node if that was later, until a member that was killed
+     * served.
+     */
     long slowestRejoinNanos() {
         return slowestRejoinNanos;
     }

@@ -18,10 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The node that leads the catalog dies as by SIGKILL right before or right after it has written down a step of an operation, and
- * is started again. Whoever leads the catalog then finishes or undoes the operation. Nothing is left of it that should not be, on
- * no node; no acknowledged write is lost, and all that clients saw is linearizable. {@code DriverFailoverTest} has the same
- * without processes, and more of it.
+ * The node that leads the catalog dies as by SIGKILL right before or right after it has written down a step of an
+ * operation, and is started again. Whoever leads the catalog then finishes or undoes the operation. Nothing is left of
+ * it that should not be, on no node; no acknowledged write is lost, and all that clients saw is linearizable.
+ * {@code DriverFailoverTest} has the same without processes, and more of it.
  */
 final class OperationCrashIT {
 
@@ -99,7 +99,10 @@ final class OperationCrashIT {
         assertThat(crashes).contains("node:GONE", "ReplaceDeadReplica:BEGIN ADD", "ReplaceDeadReplica:DONE");
     }
 
-    /** Where a merge has moved a piece and has to ask for the next one, it must not end because nobody answers for a while. */
+    /**
+     * Where a merge has moved a piece and has to ask for the next one, it must not end because nobody answers for a
+     * while.
+     */
     @Test
     @Tag("soak")
     void aMergeWaitsForAMajority(@TempDir Path directory) {

@@ -278,7 +278,10 @@ final class OperationCrashRig implements AutoCloseable {
         }
     }
 
-    /** Has the node that leads the catalog begin an operation; if that dies over it and nothing has begun, its successor. */
+    /**
+     * Has the node that leads the catalog begin an operation; if that dies over it and nothing has begun, its
+     * successor.
+     */
     void begin(Operation operation) {
         String text = CrashingCatalogStore.text(operation);
         long before = revision();
@@ -291,7 +294,8 @@ final class OperationCrashRig implements AutoCloseable {
     }
 
     /**
-     * Begins something, kills the node that leads the catalog over a step of it and starts that again, and waits for the end.
+     * Begins something, kills the node that leads the catalog over a step of it and starts that again, and waits for
+     * the end.
      *
      * @param before whether before the step is written down, not after
      * @param step which one, from 1

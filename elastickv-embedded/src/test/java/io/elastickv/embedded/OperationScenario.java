@@ -347,8 +347,8 @@ final class OperationScenario {
     }
 
     /**
-     * The driver and another node have replicas of the right shard, and both are away for longer than an operation may be without
-     * progress. Each node has a replica of the catalog, so that goes on with the other three.
+     * The driver and another node have replicas of the right shard, and both are away for longer than an operation may
+     * be without progress. Each node has a replica of the catalog, so that goes on with the other three.
      */
     static OperationScenario mergeWhileAMajorityIsAway() {
         OperationScenario[] scenario = new OperationScenario[1];

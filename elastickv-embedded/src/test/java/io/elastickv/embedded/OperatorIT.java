@@ -25,8 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An operator does one thing after the other that is allowed, in any order, under load: nodes come, go and are restarted, shards are split,
- * merged and moved, the replication factor changes. Each must be done in time, whatever came before.
+ * An operator does one thing after the other that is allowed, in any order, under load: nodes come, go and are
+ * restarted, shards are split, merged and moved, the replication factor changes. Each must be done in time, whatever
+ * came before.
  */
 @Tag("soak")
 @SuppressWarnings("deprecation") // calls as programs of the first release do

@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Five processes on five machines with a real network between them, which is partitioned at random while members are killed
- * and paused; every member is asked all the time, and what they answered must be linearizable. {@code -Delastickv.chaos.seconds}
- * says how long the soak lasts, {@code -Delastickv.chaos.seed} repeats its decisions.
+ * Five processes on five machines with a real network between them, which is partitioned at random while members are
+ * killed and paused; every member is asked all the time, and what they answered must be linearizable.
+ * {@code -Delastickv.chaos.seconds} says how long the soak lasts, {@code -Delastickv.chaos.seed} repeats its decisions.
  */
 @Tag("netns")
 final class PartitionIT {

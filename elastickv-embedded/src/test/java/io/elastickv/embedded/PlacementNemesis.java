@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Splits, merges and moves shards at random, one after the other, until it is closed. What fails because of other faults is
- * given up; what becomes of it is the cluster's concern.
+ * Splits, merges and moves shards at random, one after the other, until it is closed. What fails because of other
+ * faults is given up; what becomes of it is the cluster's concern.
  */
 @SuppressWarnings("deprecation") // calls as programs of the first release do
 final class PlacementNemesis implements AutoCloseable {

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Processes killed and paused at random moments under load, for as long as {@code -Delastickv.chaos.seconds} says; the histories
- * of all members are checked, and counters count exactly once.
+ * Processes killed and paused at random moments under load, for as long as {@code -Delastickv.chaos.seconds} says; the
+ * histories of all members are checked, and counters count exactly once.
  */
 final class ProcessChaosIT {
 

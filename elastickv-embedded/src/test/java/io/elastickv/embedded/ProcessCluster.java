@@ -16,8 +16,8 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members, three unless said otherwise, in processes of their own, which can be killed and paused, and a storage-less node in this one. Members are
- * numbered from 0 and named {@code p0} and so on. Not thread-safe.
+ * Members, three unless said otherwise, in processes of their own, which can be killed and paused, and a storage-less
+ * node in this one. Members are numbered from 0 and named {@code p0} and so on. Not thread-safe.
  */
 final class ProcessCluster implements AutoCloseable {
 
@@ -129,8 +129,8 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     /**
-     * Starts a process that is to join the cluster as member {@code i}, which is none of this cluster's places; always at the
-     * same address.
+     * Starts a process that is to join the cluster as member {@code i}, which is none of this cluster's places; always
+     * at the same address.
      */
     ProcessMember launchToJoin(int i) {
         int port =

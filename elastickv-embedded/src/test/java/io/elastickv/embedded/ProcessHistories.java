@@ -18,9 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Registers that all members of a {@link ProcessCluster} read and write, each through itself, one set of registers per epoch;
- * the histories of all processes are checked together. So a member that goes on after a pause is asked at once, by threads
- * that were paused with it, what it believes.
+ * Registers that all members of a {@link ProcessCluster} read and write, each through itself, one set of registers per
+ * epoch; the histories of all processes are checked together. So a member that goes on after a pause is asked at once,
+ * by threads that were paused with it, what it believes.
  */
 final class ProcessHistories {
 

@@ -158,7 +158,10 @@ final class ProcessMember {
                 .collect(Collectors.joining("; "));
     }
 
-    /** Waits until it has written and read a key of every shard; how long that took from the start of the process, in ns. */
+    /**
+     * Waits until it has written and read a key of every shard; how long that took from the start of the process, in
+     * ns.
+     */
     long awaitServing() {
         try {
             return serving.copy().orTimeout(180, TimeUnit.SECONDS).join() - startedNanos;
@@ -171,8 +174,8 @@ final class ProcessMember {
     }
 
     /**
-     * Waits like {@link #awaitServing}; how long it took since {@code healedNanos}, or since its node had started if that was
-     * later: how fast a process starts on a busy machine does not count. In ns, negative if it served before.
+     * Waits like {@link #awaitServing}; how long it took since {@code healedNanos}, or since its node had started if
+     * that was later: how fast a process starts on a busy machine does not count. In ns, negative if it served before.
      */
     long awaitRejoined(long healedNanos) {
         long servingNanos = startedNanos + awaitServing();
@@ -199,7 +202,9 @@ final class ProcessMember {
         }
     }
 
-    /** Asks it to say once more when it has written and read a key of every shard: {@link #awaitServing} waits for that. */
+    /**
+     * Asks it to say once more when it has written and read a key of every shard: {@link #awaitServing} waits for that.
+     */
     void askServing() {
         serving = new CompletableFuture<>();
         say("serve");
@@ -217,7 +222,9 @@ final class ProcessMember {
         say("load " + writer + " " + keyPrefix + " " + seed + " " + clients + " " + keys);
     }
 
-    /** Ends the load; the future completes when the last operation has been told, or exceptionally if the process ends. */
+    /**
+     * Ends the load; the future completes when the last operation has been told, or exceptionally if the process ends.
+     */
     CompletableFuture<Void> stopLoad() {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
         loadStopped = stopped;
@@ -257,7 +264,10 @@ final class ProcessMember {
         Signals.resume(process);
     }
 
-    /** SIGKILL, without waiting. What it has said by then is still read, which {@link Process#destroyForcibly} would throw away. */
+    /**
+     * SIGKILL, without waiting. What it has said by then is still read, which {@link Process#destroyForcibly} would
+     * throw away.
+     */
     void kill() {
         process.toHandle().destroyForcibly();
     }

@@ -8,9 +8,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Kills, pauses, continues and restarts the processes of a {@link ProcessCluster} at random moments, several at a time too, so
- * that at times no majority is left; and starts second nodes on the directories of those that run. Never sends two members' disks
- * away: what was synced stays.
+ * Kills, pauses, continues and restarts the processes of a {@link ProcessCluster} at random moments, several at a time
+ * too, so that at times no majority is left; and starts second nodes on the directories of those that run. Never sends
+ * two members' disks away: what was synced stays.
  */
 final class ProcessNemesis {
 
@@ -27,7 +27,10 @@ final class ProcessNemesis {
         this.random = new SplittableRandom(seed);
     }
 
-    /** Does faults for about {@code nanos}, then lets all members run and waits until they serve; what was done, in words. */
+    /**
+     * Does faults for about {@code nanos}, then lets all members run and waits until they serve; what was done, in
+     * words.
+     */
     String run(long nanos) {
         log.clear();
         long endNanos = System.nanoTime() + nanos;

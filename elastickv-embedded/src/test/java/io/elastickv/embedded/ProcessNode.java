@@ -25,15 +25,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node in a process of its own, for tests that kill it. Arguments are {@code name=value}: {@code name}, {@code host}, {@code port}, {@code
- * seeds} or {@code join}, {@code directory}, {@code replaceAfterMillis}, {@code shards}, {@code storage}, {@code durability}, {@code leases}; {@code checkpointBytes} makes checkpoints and
- * the log's files small, so that there are many of them; {@code crashes} lets it answer what {@link ProcessCrashes} says, on
- * {@code ask NUMBER COMMAND}, with {@code answer NUMBER TEXT}; {@code ask NUMBER burst PREFIX COUNT BYTES} is answered with
- * the fates of a {@link ValueBurst} through the node.
+ * A node in a process of its own, for tests that kill it. Arguments are {@code name=value}: {@code name}, {@code host},
+ * {@code port}, {@code seeds} or {@code join}, {@code directory}, {@code replaceAfterMillis}, {@code shards},
+ * {@code storage}, {@code durability}, {@code leases}; {@code checkpointBytes} makes checkpoints and the log's files
+ * small, so that there are many of them; {@code crashes} lets it answer what {@link ProcessCrashes} says, on {@code ask
+ * NUMBER COMMAND}, with {@code answer NUMBER TEXT}; {@code ask NUMBER burst PREFIX COUNT BYTES} is answered with the
+ * fates of a {@link ValueBurst} through the node.
  *
- * <p>Says {@code serving} when it has written and read a key of every shard, and again on {@code serve}; begins a {@link RegisterLoad} through itself on
- * {@code load WRITER PREFIX SEED CLIENTS KEYS}, of which it tells every operation as {@link HistoryLines} do, and ends it on
- * {@code stop}, which it answers with {@code stopped}; starts a second node on its directory on {@code again}, which must be refused. Ends in good order when its standard input does, and with a message and exit code 3 if it cannot start.
+ * <p>Says {@code serving} when it has written and read a key of every shard, and again on {@code serve}; begins a
+ * {@link RegisterLoad} through itself on {@code load WRITER PREFIX SEED CLIENTS KEYS}, of which it tells every
+ * operation as {@link HistoryLines} do, and ends it on {@code stop}, which it answers with {@code stopped}; starts a
+ * second node on its directory on {@code again}, which must be refused. Ends in good order when its standard input
+ * does, and with a message and exit code 3 if it cannot start.
  */
 public final class ProcessNode {
 

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Whole processes stopped with SIGSTOP and continued with SIGCONT: what a long collection of garbage, a virtual machine that is
- * moved, or a laptop that sleeps do. The paused member believes that no time has passed.
+ * Whole processes stopped with SIGSTOP and continued with SIGCONT: what a long collection of garbage, a virtual machine
+ * that is moved, or a laptop that sleeps do. The paused member believes that no time has passed.
  */
 final class ProcessPauseIT {
 
@@ -68,7 +68,10 @@ final class ProcessPauseIT {
         }
     }
 
-    /** One is paused, another killed: nothing can be served, nothing may be lost, and it goes on when the paused one does. */
+    /**
+     * One is paused, another killed: nothing can be served, nothing may be lost, and it goes on when the paused one
+     * does.
+     */
     @Test
     void aPauseAndAKillTogetherOnlyDelay(@TempDir Path directory) {
         long seed = System.nanoTime();

@@ -20,8 +20,8 @@ import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 
 /**
- * Puts keys that nobody else writes, each once, many at a time, and knows which puts were acknowledged. Also fills a store with
- * entries whose values follow from their numbers, and checks them.
+ * Puts keys that nobody else writes, each once, many at a time, and knows which puts were acknowledged. Also fills a
+ * store with entries whose values follow from their numbers, and checks them.
  */
 final class PutLoad implements AutoCloseable {
 

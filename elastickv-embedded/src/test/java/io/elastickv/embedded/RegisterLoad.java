@@ -18,7 +18,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/** Clients that read, write, compare-and-set and delete a few keys through all running members, each thread through one as long as it runs, and write down what they see. */
+/**
+ * Clients that read, write, compare-and-set and delete a few keys through all running members, each thread through one
+ * as long as it runs, and write down what they see.
+ */
 final class RegisterLoad implements AutoCloseable {
 
     private final Supplier<List<ElastickvNode>> nodes;

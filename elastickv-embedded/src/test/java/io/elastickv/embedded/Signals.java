@@ -19,8 +19,8 @@ public final class Signals {
     private Signals() {}
 
     /**
-     * SIGSTOP. Back once none of its threads runs: the signal is sent before they have all seen it, and what is said to the
-     * process meanwhile may still be answered.
+     * SIGSTOP. Back once none of its threads runs: the signal is sent before they have all seen it, and what is said to
+     * the process meanwhile may still be answered.
      */
     public static void pause(Process process) {
         send("-STOP", process);

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * More large values at once than the heap of a node can hold: each is written or refused, and every node lives and serves
- * afterwards.
+ * More large values at once than the heap of a node can hold: each is written or refused, and every node lives and
+ * serves afterwards.
  */
 @Tag("slow")
 @Timeout(180)

@@ -20,7 +20,10 @@ final class TmpfsMounts implements AutoCloseable {
         this.test = test.getSimpleName();
     }
 
-    /** Mounts a new file system at {@code path}, which is made; {@code options} as of mount(8), such as {@code size=14m}. */
+    /**
+     * Mounts a new file system at {@code path}, which is made; {@code options} as of mount(8), such as
+     * {@code size=14m}.
+     */
     void mount(Path path, String options) {
         try {
             Files.createDirectories(path);

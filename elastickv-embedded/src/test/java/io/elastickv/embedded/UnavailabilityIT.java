@@ -18,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * How long a shard takes no write when its leader is killed, cut off from everybody, or paused: from the fault to the
- * acknowledgement of a write that was called after it, seen by a client that nothing was done to. Five processes in network
- * namespaces, the default settings. {@code -Delastickv.rounds} says how often.
+ * acknowledgement of a write that was called after it, seen by a client that nothing was done to. Five processes in
+ * network namespaces, the default settings. {@code -Delastickv.rounds} says how often.
  */
 @Tag("netns")
 @Tag("soak")

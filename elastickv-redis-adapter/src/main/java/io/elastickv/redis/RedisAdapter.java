@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Serves a node's store to Redis clients, in RESP2 and RESP3: plain clients and those that know Redis Cluster. Any
  * adapter takes any command, whichever node leads the key's shard. Thread-safe.
  *
- * <p>Adapters of different nodes know each other through the cluster; each publishes its address as the node's attribute
- * {@code redis.address}. Closing an adapter ends its connections; the node stays. Close the adapter before its node.
+ * <p>Adapters of different nodes know each other through the cluster; each publishes its address as the node's
+ * attribute {@code redis.address}. Closing an adapter ends its connections; the node stays. Close the adapter before
+ * its node.
  */
 public final class RedisAdapter implements AutoCloseable {
 
@@ -86,8 +87,8 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * Under which host clients are told to reach this adapter. By default the host it is bound to, and if that stands
-         * for all interfaces, the host of the node's cluster address.
+         * Under which host clients are told to reach this adapter. By default the host it is bound to, and if that
+         * stands for all interfaces, the host of the node's cluster address.
          *
          * @throws IllegalArgumentException if {@code value} is empty
          */
@@ -100,8 +101,8 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * Under which port clients are told to reach this adapter, such as the one that a container publishes. By default the
-         * port that it is bound to.
+         * Under which port clients are told to reach this adapter, such as the one that a container publishes. By
+         * default the port that it is bound to.
          *
          * @throws IllegalArgumentException if {@code value} is not from 1 to 65535
          */
@@ -171,10 +172,10 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * How many bytes of one client's commands and replies are kept in memory; if there are more, no more of its commands
-         * are read until it has read replies. Many a client sends a whole pipeline before it reads: one whose replies have
-         * more than this is disconnected after five minutes. Values on their way from the store, of {@link #maxPipeline}
-         * commands at most, come on top. A sixteenth of the heap, but at least 32 MiB, by default.
+         * How many bytes of one client's commands and replies are kept in memory; if there are more, no more of its
+         * commands are read until it has read replies. Many a client sends a whole pipeline before it reads: one whose
+         * replies have more than this is disconnected after five minutes. Values on their way from the store, of
+         * {@link #maxPipeline} commands at most, come on top. A sixteenth of the heap, but at least 32 MiB, by default.
          *
          * @throws IllegalArgumentException if {@code value} is not positive
          */

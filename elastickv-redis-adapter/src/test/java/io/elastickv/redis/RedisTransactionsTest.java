@@ -21,7 +21,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Transactions when others write, too, and when the store fails; what one client alone sees is among the recorded replies. */
+/**
+ * Transactions when others write, too, and when the store fails; what one client alone sees is among the recorded
+ * replies.
+ */
 @Timeout(120)
 class RedisTransactionsTest {
 
@@ -271,8 +274,8 @@ class RedisTransactionsTest {
     void pipelinedTransactionsKeepTheirPlaceAmongOtherCommands() throws IOException {
         cluster.maxDelayMicros(500);
         int rounds = 100;
-        String round =
-                "INCR {t}a\r\nWATCH {t}a\r\nMULTI\r\nINCR {t}a\r\nAPPEND {t}b x\r\nEXEC\r\nINCR {t}a\r\nSTRLEN {t}b\r\n";
+        String round = "INCR {t}a\r\nWATCH {t}a\r\nMULTI\r\nINCR {t}a\r\nAPPEND {t}b x\r\nEXEC\r\nINCR"
+                + " {t}a\r\nSTRLEN {t}b\r\n";
         client.send(round.repeat(rounds));
         for (int i = 0; i < rounds; i++) {
             assertThat(client.reply()).isEqualTo(":" + (3 * i + 1) + "\r\n");

@@ -19,10 +19,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Random transactions of several clients on a few keys, and whether they can have happened one after the other. Each key
- * is a list to which transactions append their number: so a value tells who wrote before it was read, and the last value
- * who wrote after that. If "must have come before" has no cycle, there is an order that explains all replies (as Elle by
- * Kingsbury and Alvaro has it).
+ * Random transactions of several clients on a few keys, and whether they can have happened one after the other. Each
+ * key is a list to which transactions append their number: so a value tells who wrote before it was read, and the last
+ * value who wrote after that. If "must have come before" has no cycle, there is an order that explains all replies (as
+ * Elle by Kingsbury and Alvaro has it).
  */
 final class TransactionHistory {
 
@@ -40,7 +40,9 @@ final class TransactionHistory {
         this.seed = seed;
     }
 
-    /** Lets {@code clients} clients, in turn at each of the addresses, run so many transactions each, and checks them. */
+    /**
+     * Lets {@code clients} clients, in turn at each of the addresses, run so many transactions each, and checks them.
+     */
     static void check(List<InetSocketAddress> addresses, int clients, int transactions) throws Exception {
         TransactionHistory history = new TransactionHistory(Long.getLong("elastickv.seed", System.nanoTime()));
         ExecutorService threads = Executors.newFixedThreadPool(clients);

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What application servers do: an application has a class loader, which must be garbage once the application has ended. */
+/**
+ * What application servers do: an application has a class loader, which must be garbage once the application has ended.
+ */
 @Timeout(300)
 class UndeployIT {
 

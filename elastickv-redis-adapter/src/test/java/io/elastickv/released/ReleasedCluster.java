@@ -17,8 +17,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A cluster of three whose data was written by commit 4d3ea7a: {@link #main}, run against the classes of that commit, left
- * what {@code released/cluster.zip} has. The members' addresses are part of it. Only what that commit has is used here.
+ * A cluster of three whose data was written by commit 4d3ea7a: {@link #main}, run against the classes of that commit,
+ * left what {@code released/cluster.zip} has. The members' addresses are part of it. Only what that commit has is used
+ * here.
  */
 @SuppressWarnings("deprecation") // calls as programs of the first release do
 final class ReleasedCluster {

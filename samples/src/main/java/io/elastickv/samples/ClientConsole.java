@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Reads commands: with a prompt, editing and a history (of this session) from a terminal, plainly from a pipe or a file. */
+/**
+ * Reads commands: with a prompt, editing and a history (of this session) from a terminal, plainly from a pipe or a
+ * file.
+ */
 final class ClientConsole {
 
     private static final String PROMPT = "elastickv> ";

@@ -21,9 +21,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "heat",
         mixinStandardHelpOptions = true,
-        description =
-                "Prints each second what the slots have to do, as a heat map: slots from left to right, time downwards. "
-                        + "Operations on the placement are told between the rows.")
+        description = "Prints each second what the slots have to do, as a heat map: slots from left to right,"
+                + " time downwards. "
+                + "Operations on the placement are told between the rows.")
 final class HeatCommand implements Callable<Integer> {
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss");

@@ -49,8 +49,8 @@ final class HeatHistory {
     }
 
     /**
-     * How hot something is between 0 and 1: logarithmic over three decades below the hottest, so that a tenth of the load
-     * still shows.
+     * How hot something is between 0 and 1: logarithmic over three decades below the hottest, so that a tenth of the
+     * load still shows.
      */
     static double heat(double load, double most) {
         if (load <= 0 || most <= 0) {

@@ -25,8 +25,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Makes hot spots and shows how the cluster dissolves them: a Zipfian storm on the slots of one shard, then one with much
- * of its load on a single slot, each first while the cluster may do nothing about it. Prints a table and writes a report to look at.
+ * Makes hot spots and shows how the cluster dissolves them: a Zipfian storm on the slots of one shard, then one with
+ * much of its load on a single slot, each first while the cluster may do nothing about it. Prints a table and writes a
+ * report to look at.
  */
 @Command(
         name = "hotspot",
@@ -246,7 +247,9 @@ public final class HotSpotDemo implements Callable<Integer> {
         return storm.failed();
     }
 
-    /** What the cluster says of load that it leaves where it is, as a running one may that is not short of processors. */
+    /**
+     * What the cluster says of load that it leaves where it is, as a running one may that is not short of processors.
+     */
     private static String whyNot(ClusterView cluster) {
         return cluster.plan(TIMEOUT).notDone().stream()
                 .filter(not -> not.reason().contains("load"))

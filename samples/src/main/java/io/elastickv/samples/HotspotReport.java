@@ -15,8 +15,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * What happened to a cluster under load, as one static page that needs nothing else: a heat map of the slots over time, the
- * operations on a time line below it, the load of each node, throughput and latency. For one thread, but for {@link #mark}.
+ * What happened to a cluster under load, as one static page that needs nothing else: a heat map of the slots over time,
+ * the operations on a time line below it, the load of each node, throughput and latency. For one thread, but for
+ * {@link #mark}.
  */
 final class HotspotReport {
 

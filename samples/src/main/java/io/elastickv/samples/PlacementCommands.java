@@ -18,8 +18,8 @@ final class PlacementCommands {
     @Command(
             name = "plan",
             mixinStandardHelpOptions = true,
-            description =
-                    "Prints what would be done to the placement now, and what not, each with the reason. Changes nothing.")
+            description = "Prints what would be done to the placement now, and what not, each with the reason."
+                    + " Changes nothing.")
     static final class Plan implements Callable<Integer> {
 
         private final ClientSession session;
@@ -66,9 +66,9 @@ final class PlacementCommands {
     @Command(
             name = "drain",
             mixinStandardHelpOptions = true,
-            description =
-                    "Lets a member give away its leaderships and then its replicas, and waits until it may be stopped; or"
-                            + " lets it stay after all.")
+            description = "Lets a member give away its leaderships and then its replicas, and waits until it"
+                    + " may be stopped; or"
+                    + " lets it stay after all.")
     static final class Drain implements Callable<Integer> {
 
         private final ClientSession session;

@@ -5,7 +5,9 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Things to close, last in first out. Closing is idempotent; what is added afterwards is closed at once. Thread-safe. */
+/**
+ * Things to close, last in first out. Closing is idempotent; what is added afterwards is closed at once. Thread-safe.
+ */
 final class Resources implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Resources.class);

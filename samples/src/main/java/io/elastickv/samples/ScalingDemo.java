@@ -27,8 +27,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A load that doubles and halves, and a cluster that follows it: nodes are started in this process and join when each has too
- * much to do, and are drained and stopped when all have too little. No request fails.
+ * A load that doubles and halves, and a cluster that follows it: nodes are started in this process and join when each
+ * has too much to do, and are drained and stopped when all have too little. No request fails.
  */
 @Command(
         name = "scaling",

@@ -23,9 +23,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "status",
         mixinStandardHelpOptions = true,
-        description =
-                "Prints the nodes, the shards and the operations on the placement. LOAD is what a node has to do in terms"
-                        + " of the mean of all nodes.")
+        description = "Prints the nodes, the shards and the operations on the placement. LOAD is what a node"
+                + " has to do in terms"
+                + " of the mean of all nodes.")
 final class StatusCommand implements Callable<Integer> {
 
     private final ClientSession session;

@@ -16,8 +16,8 @@ import java.util.function.BiFunction;
 import java.util.function.IntPredicate;
 
 /**
- * A load on chosen keys: so many operations are always outstanding, each followed by the next as soon as it ends. Counts what
- * it did and how long it took. Thread-safe.
+ * A load on chosen keys: so many operations are always outstanding, each followed by the next as soon as it ends.
+ * Counts what it did and how long it took. Thread-safe.
  */
 final class Storm {
 
@@ -156,8 +156,8 @@ final class Storm {
     }
 
     /**
-     * Starts so many operations, whatever becomes of those before: an open load, as people make it who do not wait for each
-     * other.
+     * Starts so many operations, whatever becomes of those before: an open load, as people make it who do not wait for
+     * each other.
      */
     void start(int count, SplittableRandom random) {
         for (int i = 0; i < count; i++) {

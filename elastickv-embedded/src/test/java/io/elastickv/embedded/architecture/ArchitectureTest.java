@@ -157,7 +157,10 @@ final class ArchitectureTest {
                 .onlyDependOnClassesThat(resideInAnyPackage(API + "..", "java..", "org.jspecify.annotations")));
     }
 
-    /** Newer JVMs refuse it without a flag, and a node with heap storage needs no flags. Those queues have twins that do without. */
+    /**
+     * Newer JVMs refuse it without a flag, and a node with heap storage needs no flags. Those queues have twins that do
+     * without.
+     */
     @Test
     void noQueueNeedsUnsafe() {
         check(noClasses().should().dependOnClassesThat(resideInAPackage("org.jctools.queues")));

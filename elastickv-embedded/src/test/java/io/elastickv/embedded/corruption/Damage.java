@@ -65,8 +65,8 @@ public final class Damage {
     }
 
     /**
-     * Undoes it in a checkpoint's file if nobody else has: a node leaves damaged ones lie until they are replaced, and the next
-     * damage shall be the only one. The node must be down.
+     * Undoes it in a checkpoint's file if nobody else has: a node leaves damaged ones lie until they are replaced, and
+     * the next damage shall be the only one. The node must be down.
      */
     public void undoInCheckpoint() throws IOException {
         boolean checkpoint = region.kind().contains("checkpoint");

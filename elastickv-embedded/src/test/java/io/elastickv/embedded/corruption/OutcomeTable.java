@@ -12,7 +12,10 @@ public final class OutcomeTable {
     public enum Outcome {
         /** The node serves, and neither said nor did anything about it. */
         NO_EFFECT("no effect"),
-        /** The node said what is damaged, and has its content from another copy of its own: an older checkpoint and the log. */
+        /**
+         * The node said what is damaged, and has its content from another copy of its own: an older checkpoint and the
+         * log.
+         */
         REPAIRED_ALONE("repaired alone"),
         /** The node said what is damaged or missing, and got it from the other members. */
         REPAIRED_FROM_PEERS("repaired from peers"),

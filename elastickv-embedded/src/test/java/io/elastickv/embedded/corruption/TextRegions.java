@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The regions of the text files in a node's directory: a first line that names the format, then {@code name=value} lines. */
+/**
+ * The regions of the text files in a node's directory: a first line that names the format, then {@code name=value}
+ * lines.
+ */
 final class TextRegions {
 
     private TextRegions() {}

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a history as EDN, one map per line, in the form of Jepsen's histories: an {@code :invoke} and an {@code :ok},
- * {@code :fail} or {@code :info} per operation, ordered by time. A compare-and-set has {@code [expected new]} as its value
- * and is a {@code :fail} when it was refused, with {@code :error :mismatch}; an absent key is {@code nil}.
+ * {@code :fail} or {@code :info} per operation, ordered by time. A compare-and-set has {@code [expected new]} as its
+ * value and is a {@code :fail} when it was refused, with {@code :error :mismatch}; an absent key is {@code nil}.
  */
 public final class EdnWriter {
 

@@ -9,9 +9,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Operations as lines of text, to get them out of processes that may end at any moment: an operation is told when it begins, as
- * one of unknown outcome, and again when it has ended. What is read back can be put together with the histories of other
- * processes on the same machine: {@link System#nanoTime()} is the same clock for all of them on Linux.
+ * Operations as lines of text, to get them out of processes that may end at any moment: an operation is told when it
+ * begins, as one of unknown outcome, and again when it has ended. What is read back can be put together with the
+ * histories of other processes on the same machine: {@link System#nanoTime()} is the same clock for all of them on
+ * Linux.
  */
 public final class HistoryLines {
 

@@ -11,9 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes down what clients do. Each client is one thread, or one at a time; the recorder is thread-safe. Times are {@link
- * System#nanoTime()}: taken before an operation is handed on and after its result is there, so they never make an operation
- * shorter than it was.
+ * Takes down what clients do. Each client is one thread, or one at a time; the recorder is thread-safe. Times are
+ * {@link System#nanoTime()}: taken before an operation is handed on and after its result is there, so they never make
+ * an operation shorter than it was.
  */
 public final class HistoryRecorder {
 

@@ -24,7 +24,9 @@ final class HistoryRecorderTest {
         assertThat(verdict.answer()).isEqualTo(Verdict.Answer.NOT_LINEARIZABLE);
     }
 
-    /** Four threads on one atomic reference; with {@code stale}, each reads what it read or wrote itself some time ago. */
+    /**
+     * Four threads on one atomic reference; with {@code stale}, each reads what it read or wrote itself some time ago.
+     */
     private static List<Operation> run(boolean stale) throws InterruptedException {
         AtomicReference<String> register = new AtomicReference<>();
         HistoryRecorder recorder = new HistoryRecorder();

@@ -15,9 +15,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a history of register operations is linearizable (Herlihy and Wing 1990). Registers are independent, so
- * each key is decided by itself (locality); the search is Wing and Gong's (1993) in Lowe's just-in-time form (2017), see
- * {@link Search}. Bounded in steps and time: what it can't decide within them is {@link Verdict.Answer#UNDECIDED}, never guessed.
+ * Decides whether a history of register operations is linearizable (Herlihy and Wing 1990). Registers are independent,
+ * so each key is decided by itself (locality); the search is Wing and Gong's (1993) in Lowe's just-in-time form (2017),
+ * see {@link Search}. Bounded in steps and time: what it can't decide within them is {@link Verdict.Answer#UNDECIDED},
+ * never guessed.
  */
 public final class LinearizabilityChecker {
 
@@ -119,8 +120,8 @@ public final class LinearizabilityChecker {
     }
 
     /**
-     * Leaves out whatever is not needed for the contradiction, in ever smaller pieces, but no write that a remaining operation
-     * refers to. Bounded: what it has not got to stays in.
+     * Leaves out whatever is not needed for the contradiction, in ever smaller pieces, but no write that a remaining
+     * operation refers to. Bounded: what it has not got to stays in.
      */
     private List<Operation> shrink(List<Operation> operations) {
         long deadlineNanos = System.nanoTime() + MAX_SHRINK_NANOS;

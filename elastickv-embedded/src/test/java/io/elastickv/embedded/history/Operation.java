@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param key the register
  * @param expected of a compare-and-set: what the register had to hold
  * @param value of a read: what was seen; of a write or compare-and-set: what was written
- * @param answer of a compare-and-set that returned: whether it wrote; of a delete that returned: whether the key existed, or
- *     null if the client was not told
+ * @param answer of a compare-and-set that returned: whether it wrote; of a delete that returned: whether the key
+ *     existed, or null if the client was not told
  * @param outcome how it ended
  * @param invokedNanos when the client began it
  * @param returnedNanos when the client learned the outcome or gave up; {@link Long#MIN_VALUE} if it never did

@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>an operation that can change nothing and that the present content explains may as well take effect now;
- *   <li>an operation with unknown outcome need never take effect, so of two configurations that differ only in these, the one
- *       that has used a subset of what the other has used can do all that the other can; and it need not take effect before
- *       some operation under way depends on it.
+ *   <li>an operation with unknown outcome need never take effect, so of two configurations that differ only in these,
+ *       the one that has used a subset of what the other has used can do all that the other can; and it need not take
+ *       effect before some operation under way depends on it.
  * </ul>
  */
 final class Search {

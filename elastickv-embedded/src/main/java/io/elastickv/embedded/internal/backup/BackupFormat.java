@@ -29,7 +29,10 @@ final class BackupFormat {
     /** An entry's lengths and expiry time. */
     static final int ENTRY_HEADER_BYTES = 16;
 
-    /** A block ends with the entry that reaches this, so that one damaged byte costs no more than one small read to find. */
+    /**
+     * A block ends with the entry that reaches this, so that one damaged byte costs no more than one small read to
+     * find.
+     */
     static final int BLOCK_TARGET_BYTES = 256 << 10;
 
     static final int MAX_ENTRY_BYTES = ENTRY_HEADER_BYTES + Limits.MAX_KEY_BYTES + Limits.MAX_VALUE_BYTES;

@@ -10,15 +10,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the node that exports asks of the leaders. Every request begins with {@code version u8 | export i64 | shard i32},
- * every answer with {@code version u8 | granted u8}; one that is not granted goes on with {@code term i64 | leader text |
- * reason text}, a text being its length in bytes (u16) and UTF-8.
+ * What the node that exports asks of the leaders. Every request begins with {@code version u8 | export i64 | shard
+ * i32}, every answer with {@code version u8 | granted u8}; one that is not granted goes on with {@code term i64 |
+ * leader text | reason text}, a text being its length in bytes (u16) and UTF-8.
  *
  * <pre>
  * prepare:                     answer: as freeze      does it lead, and has it a majority?
  * freeze:  lease ms i32        answer: term i64 | index i64 | log time i64 | ranges u16, each: first u16, last u16
  *                                                                               stand still, and hold the state
- * release:                     answer: as freeze      it stood still until now, and led; writes go on, the state is kept
+ * release:                     answer: as freeze      it stood still until now, and led; writes go on, the
+ *                      state is kept
  * fetch:   first block i64     answer: state u8 (0 more to come, 1 all) | blocks i64 | entries i64 (both: if all)
  *                                      | count i32, each: entries i32, CRC i32, length i32, payload
  * end:                         answer: nothing       the state is of no more use

@@ -22,8 +22,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one backup from its beginning to its end. Whatever is not exactly as it was written is refused, with the offset;
- * lengths are checked before memory is taken. Not thread-safe.
+ * Reads one backup from its beginning to its end. Whatever is not exactly as it was written is refused, with the
+ * offset; lengths are checked before memory is taken. Not thread-safe.
  */
 final class BackupReader implements AutoCloseable {
 

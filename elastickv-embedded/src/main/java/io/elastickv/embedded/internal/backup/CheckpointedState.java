@@ -69,7 +69,10 @@ public final class CheckpointedState implements CapturedState {
         return true;
     }
 
-    /** A shard may still have entries of slots that it has given to another one, which is in the backup with them as well. */
+    /**
+     * A shard may still have entries of slots that it has given to another one, which is in the backup with them as
+     * well.
+     */
     private EntrySink onlyOwned(EntrySink sink) {
         return (keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, version, expiresAtMillis) -> {
             byte[] key = keyOffset == 0 && keyLength == keyIn.length

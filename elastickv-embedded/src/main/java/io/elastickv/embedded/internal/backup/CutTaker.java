@@ -21,12 +21,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Cuts through all shards at one moment. For one thread.
  *
- * <p>The moment is when the last leader has answered that it stands still. Each of them then has everything applied that
- * it ever acknowledged, holds that state, and acknowledges nothing until it is released; which is only then. So what the
- * leaders hold is what the cluster was at that moment: of two writes, one begun after the other was acknowledged, it has
- * none, the first, or both. Two things could break that, and are checked when the leaders are released: a leader that went
- * on by itself because its lease was over, and a leader that had been replaced without knowing. The second is found by a
- * round to a majority that begins after that moment, as for a linearizable read.
+ * <p>The moment is when the last leader has answered that it stands still. Each of them then has everything applied
+ * that it ever acknowledged, holds that state, and acknowledges nothing until it is released; which is only then. So
+ * what the leaders hold is what the cluster was at that moment: of two writes, one begun after the other was
+ * acknowledged, it has none, the first, or both. Two things could break that, and are checked when the leaders are
+ * released: a leader that went on by itself because its lease was over, and a leader that had been replaced without
+ * knowing. The second is found by a round to a majority that begins after that moment, as for a linearizable read.
  *
  * <p>Shards that are divided or joined meanwhile are no danger either: what stands still must be every slot once.
  *
@@ -188,8 +188,8 @@ final class CutTaker {
     }
 
     /**
-     * Whether what stands still is every slot once. A shard may have been divided, or have got or given slots, after this
-     * node had heard of it last; while it stands still none does.
+     * Whether what stands still is every slot once. A shard may have been divided, or have got or given slots, after
+     * this node had heard of it last; while it stands still none does.
      */
     private boolean isWhole(Map<ShardRoute, Standing> standing) {
         int[] owners = new int[KeySlot.COUNT];

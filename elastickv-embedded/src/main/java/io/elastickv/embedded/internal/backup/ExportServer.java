@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves exports from the replicas that this node leads. An export that nobody asks for any more is ended. Thread-safe. */
+/**
+ * Serves exports from the replicas that this node leads. An export that nobody asks for any more is ended. Thread-safe.
+ */
 final class ExportServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(ExportServer.class);
@@ -32,7 +34,9 @@ final class ExportServer {
     /** Longer than a node that exports may be held up by its disk or a pause. */
     private static final long FORGOTTEN_NANOS = 30_000_000_000L;
 
-    /** Writers must not wait longer for a node that died: shorter than an attempt of theirs, so that none of them fails. */
+    /**
+     * Writers must not wait longer for a node that died: shorter than an attempt of theirs, so that none of them fails.
+     */
     private static final long MAX_LEASE_MILLIS = 1_000;
 
     /** A node that asked whether it could have a shard's state asks again, or takes it, well before. */
@@ -222,8 +226,8 @@ final class ExportServer {
     }
 
     /**
-     * Whether an export holds the state of a shard or is about to: nobody else should begin to. Otherwise a node that always
-     * writes a checkpoint of some shard could never be exported.
+     * Whether an export holds the state of a shard or is about to: nobody else should begin to. Otherwise a node that
+     * always writes a checkpoint of some shard could never be exported.
      */
     boolean claims(int shard) {
         Long until = reservedNanos.get(shard);

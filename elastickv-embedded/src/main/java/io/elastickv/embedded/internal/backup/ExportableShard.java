@@ -9,7 +9,7 @@ import java.util.function.Supplier;
  *
  * @param group the replica
  * @param busy whether its state is being held for something else; called on the group's loop
- * @param capture holds its state still; called on the group's loop; throws an {@link IllegalStateException} while another
- *     capture of it lasts
+ * @param capture holds its state still; called on the group's loop; throws an {@link IllegalStateException} while
+ *     another capture of it lasts
  */
 public record ExportableShard(ReplicaGroup group, BooleanSupplier busy, Supplier<CapturedState> capture) {}

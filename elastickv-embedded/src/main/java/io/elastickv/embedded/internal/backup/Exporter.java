@@ -34,8 +34,8 @@ final class Exporter {
 
     /**
      * For how long a node that is silent is asked again before its part counts as lost: for as long as the attempt has
-     * lasted, since then waiting has cost as much as beginning anew will; within these bounds. The lower one is twice the
-     * silence after which the network takes a node for unreachable.
+     * lasted, since then waiting has cost as much as beginning anew will; within these bounds. The lower one is twice
+     * the silence after which the network takes a node for unreachable.
      */
     private static final long LEAST_SILENCE_NANOS = 2_000_000_000L;
 

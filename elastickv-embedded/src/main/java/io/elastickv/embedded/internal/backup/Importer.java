@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies a backup, then writes its entries as ordinary batches, many at the same time, each again and again until it is
- * acknowledged: to write an entry twice does no harm. For one thread.
+ * Verifies a backup, then writes its entries as ordinary batches, many at the same time, each again and again until it
+ * is acknowledged: to write an entry twice does no harm. For one thread.
  */
 final class Importer {
 

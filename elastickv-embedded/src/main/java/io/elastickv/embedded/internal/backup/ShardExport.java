@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One shard's part in one export, at its leader: it stands still, holds its state, goes on, and leaves that state on disk
- * block by block until it is fetched. Whatever goes wrong ends it, and frees all; the exporting node then begins anew.
+ * One shard's part in one export, at its leader: it stands still, holds its state, goes on, and leaves that state on
+ * disk block by block until it is fetched. Whatever goes wrong ends it, and frees all; the exporting node then begins
+ * anew.
  *
  * <p>What concerns the replica happens on the group's loop, what concerns the spool on the writer, one after the other.
  */
@@ -126,8 +127,8 @@ final class ShardExport {
     }
 
     /**
-     * Lets the group go on; on the loop. Granted if it stood still until now, and led: that takes a round of messages that
-     * begins now, so a replica that was replaced as leader without knowing does not pass.
+     * Lets the group go on; on the loop. Granted if it stood still until now, and led: that takes a round of messages
+     * that begins now, so a replica that was replaced as leader without knowing does not pass.
      */
     void release(Reply reply) {
         if (!standing || !group.thaw(token)) {

@@ -10,7 +10,8 @@ import java.util.List;
 
 /**
  * A shard's blocks on the leader's disk until they are fetched: so the replica has to hold the state still only for as
- * long as its own disk takes, however slow the node that exports. Never synced: it does not outlive the process. For one thread.
+ * long as its own disk takes, however slow the node that exports. Never synced: it does not outlive the process. For
+ * one thread.
  */
 final class Spool implements AutoCloseable {
 

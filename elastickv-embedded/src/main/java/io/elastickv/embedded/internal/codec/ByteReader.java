@@ -14,8 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what {@link ByteWriter} wrote. Every length is compared with what is left before anything is allocated, so the memory taken is a small
- * multiple of the input. What is read shares nothing with the input. Throws {@link MalformedMessageException}. Not thread-safe.
+ * Reads what {@link ByteWriter} wrote. Every length is compared with what is left before anything is allocated, so the
+ * memory taken is a small multiple of the input. What is read shares nothing with the input. Throws
+ * {@link MalformedMessageException}. Not thread-safe.
  */
 public final class ByteReader {
 

@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the fields of a record, or only counts their bytes. Counting first gives an array of the exact size, so large values are copied once.
- * Fixed integers are big-endian. Not thread-safe.
+ * Writes the fields of a record, or only counts their bytes. Counting first gives an array of the exact size, so large
+ * values are copied once. Fixed integers are big-endian. Not thread-safe.
  */
 public final class ByteWriter {
 

@@ -2,9 +2,9 @@ package io.elastickv.embedded.internal.command;
 
 /**
  * Which commands, records and messages may be used: those that every member of the cluster understands. While nodes are
- * updated one after the other that is what the oldest of them knows; once all run a later version, the catalog says so, and it
- * never goes back. Each node follows the catalog, so a node that hears of it late does without what is new for a moment longer.
- * Thread-safe.
+ * updated one after the other that is what the oldest of them knows; once all run a later version, the catalog says so,
+ * and it never goes back. Each node follows the catalog, so a node that hears of it late does without what is new for a
+ * moment longer. Thread-safe.
  */
 public final class ClusterVersion {
 

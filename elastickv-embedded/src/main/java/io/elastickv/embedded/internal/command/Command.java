@@ -10,16 +10,14 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A change of a shard's state, as it stands in the log. Everything that could differ between replicas (time, randomness)
- * is in the {@link Envelope} or in the command itself.
+ * A change of a shard's state, as it stands in the log. Everything that could differ between replicas (time,
+ * randomness) is in the {@link Envelope} or in the command itself.
  */
 public sealed interface Command extends Encodable {
 
     /**
      * Writes a key. Answered by {@link CommandResult.Written}.
      *
-     * @param key the key
-     * @param value the value
      * @param condition what must hold
      * @param expiry what becomes of the expiry; in the past, the key is deleted
      * @param returnPrevious whether the result carries what the key had, applied or not
@@ -27,7 +25,6 @@ public sealed interface Command extends Encodable {
     record Put(byte[] key, byte[] value, Precondition condition, ExpiryChange expiry, boolean returnPrevious)
             implements Command, Step {
 
-        /** Checks the lengths. */
         public Put {
             CommandLimits.checkKey(key);
             CommandLimits.checkValue(value);
@@ -56,13 +53,11 @@ public sealed interface Command extends Encodable {
     /**
      * Deletes a key. Answered by {@link CommandResult.Written}, applied if the key existed and the condition held.
      *
-     * @param key the key
      * @param condition what must hold
      * @param returnPrevious whether the result carries what the key had
      */
     record Delete(byte[] key, Precondition condition, boolean returnPrevious) implements Command, Step {
 
-        /** Checks the length. */
         public Delete {
             CommandLimits.checkKey(key);
         }
@@ -88,12 +83,10 @@ public sealed interface Command extends Encodable {
      * Adds to the decimal integer that a key holds; absent counts as 0; the expiry stays. Answered by
      * {@link CommandResult.Incremented}, {@link CommandResult.NotAnInteger} or {@link CommandResult.Overflow}.
      *
-     * @param key the key
      * @param delta what to add
      */
     record Increment(byte[] key, long delta) implements Command {
 
-        /** Checks the length. */
         public Increment {
             CommandLimits.checkKey(key);
         }
@@ -115,17 +108,15 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * As {@link Increment}, but says what expiry the key gets if it is absent. Answered in the same way; as a step, by a {@link
-     * CommandResult.Written} with the new value, not applied if there is none. Nodes of the first released version do not know
-     * it.
+     * As {@link Increment}, but says what expiry the key gets if it is absent. Answered in the same way; as a step, by
+     * a {@link CommandResult.Written} with the new value, not applied if there is none. Nodes of the first released
+     * version do not know it.
      *
-     * @param key the key
      * @param delta what to add
      * @param expiryOfNew the expiry of a key that did not exist; in the past, there is none afterwards
      */
     record IncrementOrCreate(byte[] key, long delta, ExpiryChange expiryOfNew) implements Command, Step {
 
-        /** Checks the length. */
         public IncrementOrCreate {
             CommandLimits.checkKey(key);
         }
@@ -151,13 +142,11 @@ public sealed interface Command extends Encodable {
      * Changes the expiry of a key; with {@link ExpiryChange#NEVER} and {@link ExpiryRule#IF_ANY} it is "persist". The
      * version of the key stays. Answered by {@link CommandResult.Expired}.
      *
-     * @param key the key
      * @param expiry the new expiry; in the past, the key is deleted
      * @param rule when it takes effect
      */
     record Expire(byte[] key, ExpiryChange expiry, ExpiryRule rule) implements Command, Step {
 
-        /** Checks the length. */
         public Expire {
             CommandLimits.checkKey(key);
         }
@@ -222,14 +211,9 @@ public sealed interface Command extends Encodable {
         }
     }
 
-    /**
-     * Deletes keys of one slot together. Answered by {@link CommandResult.Count}: how many existed.
-     *
-     * @param keys the keys
-     */
+    /** Deletes keys of one slot together. Answered by {@link CommandResult.Count}: how many existed. */
     record DeleteAll(List<byte[]> keys) implements Command {
 
-        /** Checks the lengths. */
         public DeleteAll {
             keys.forEach(CommandLimits::checkKey);
         }
@@ -346,7 +330,6 @@ public sealed interface Command extends Encodable {
      */
     record EvictExpired(List<byte[]> keys) implements Command {
 
-        /** Checks the lengths. */
         public EvictExpired {
             keys.forEach(CommandLimits::checkKey);
         }
@@ -363,9 +346,9 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Splits the shard: its slots from {@code firstSlot} on become a shard of their own, in the hands of the same replicas.
-     * Answered by {@link CommandResult.ShardSplit}, or by {@link CommandResult.WrongShard} if the shard has another epoch, so
-     * that it is split once however often this is proposed, or if nothing would be left on one side.
+     * Splits the shard: its slots from {@code firstSlot} on become a shard of their own, in the hands of the same
+     * replicas. Answered by {@link CommandResult.ShardSplit}, or by {@link CommandResult.WrongShard} if the shard has
+     * another epoch, so that it is split once however often this is proposed, or if nothing would be left on one side.
      *
      * @param expectedEpoch of the shard's ownership before
      * @param epoch of the shard's ownership after
@@ -426,7 +409,6 @@ public sealed interface Command extends Encodable {
      */
     record GiveSlots(long expectedEpoch, long epoch, int first, int last, int to) implements Command {
 
-        /** Checks the bounds. */
         public GiveSlots {
             checkSlots(first, last);
         }
@@ -452,9 +434,9 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * The shard takes slots in that another one gave away, and serves them from now on. Answered by {@link
-     * CommandResult.Done}, also if that was done before, or by {@link CommandResult.WrongShard} if its epoch is not below, or
-     * the slots do not follow its own.
+     * The shard takes slots in that another one gave away, and serves them from now on. Answered by
+     * {@link CommandResult.Done}, also if that was done before, or by {@link CommandResult.WrongShard} if its epoch is
+     * not below, or the slots do not follow its own.
      *
      * @param from the shard that gave them away
      * @param epoch of {@link GiveSlots}; of the shard's ownership after
@@ -464,7 +446,6 @@ public sealed interface Command extends Encodable {
      */
     record AbsorbSlots(int from, long epoch, int first, int last, Piece piece) implements Command {
 
-        /** Checks the bounds. */
         public AbsorbSlots {
             checkSlots(first, last);
         }
@@ -490,9 +471,9 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * A part of what the shard takes in, where that is too much for one entry: each is kept, and the last one does what {@link
-     * AbsorbSlots} does, with all of them. Answered as that is, also by {@link CommandResult.WrongShard} if the part before it is
-     * not there.
+     * A part of what the shard takes in, where that is too much for one entry: each is kept, and the last one does what
+     * {@link AbsorbSlots} does, with all of them. Answered as that is, also by {@link CommandResult.WrongShard} if the
+     * part before it is not there.
      *
      * @param attempt the same for all parts that belong together, and for no others of these slots
      * @param number from 0 on
@@ -548,9 +529,9 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * The shard goes on to another epoch and owns what it owned: no {@link SplitShard} or {@link GiveSlots} that expects the one
-     * before can happen any more. Answered by {@link CommandResult.Done}, or by {@link CommandResult.WrongShard} if the shard
-     * has another epoch already.
+     * The shard goes on to another epoch and owns what it owned: no {@link SplitShard} or {@link GiveSlots} that
+     * expects the one before can happen any more. Answered by {@link CommandResult.Done}, or by
+     * {@link CommandResult.WrongShard} if the shard has another epoch already.
      *
      * @param expectedEpoch of the shard's ownership before
      * @param epoch of the shard's ownership after
@@ -569,14 +550,14 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * From now on the shard remembers so much for retries, see {@link io.elastickv.embedded.internal.shard.SessionLimits}; sessions
-     * that are idle are closed. Answered by {@link CommandResult.Done}.
+     * From now on the shard remembers so much for retries, see
+     * {@link io.elastickv.embedded.internal.shard.SessionLimits}; sessions that are idle are closed. Answered by
+     * {@link CommandResult.Done}.
      */
     record LimitSessions(
             int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes)
             implements Command {
 
-        /** Checks the numbers. */
         public LimitSessions {
             if (maxSessions < 1
                     || idleMillis < 1
@@ -625,7 +606,6 @@ public sealed interface Command extends Encodable {
      */
     record ClearAround(int slot) implements Command {
 
-        /** Checks the bounds. */
         public ClearAround {
             if (slot < 0 || slot >= ScanPosition.SLOTS) {
                 throw new IllegalArgumentException("slot = " + slot);
@@ -663,14 +643,9 @@ public sealed interface Command extends Encodable {
         }
     }
 
-    /**
-     * Reads a key at this point of the batch.
-     *
-     * @param key the key
-     */
+    /** Reads a key at this point of the batch. */
     record Get(byte[] key) implements Step {
 
-        /** Checks the length. */
         public Get {
             CommandLimits.checkKey(key);
         }
@@ -689,12 +664,10 @@ public sealed interface Command extends Encodable {
     /**
      * A condition of a whole batch.
      *
-     * @param key the key
      * @param condition what must hold before the first step
      */
     record Requirement(byte[] key, Precondition condition) {
 
-        /** Checks the length. */
         public Requirement {
             CommandLimits.checkKey(key);
         }

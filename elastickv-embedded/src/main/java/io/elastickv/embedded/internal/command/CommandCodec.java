@@ -7,9 +7,9 @@ import java.nio.ByteBuffer;
 
 /**
  * The bytes of an {@link Envelope}: version (1 byte), time (8 bytes), session, sequence and sequence - ackedBelow
- * (varints), type of the command (1 byte), its fields. Version 2 is that of the few with a session of another shard: in it
- * the session is followed by when it was opened (varint). The time stands at a fixed offset because the leader stamps it
- * into bytes that another node encoded.
+ * (varints), type of the command (1 byte), its fields. Version 2 is that of the few with a session of another shard: in
+ * it the session is followed by when it was opened (varint). The time stands at a fixed offset because the leader
+ * stamps it into bytes that another node encoded.
  */
 public final class CommandCodec {
 

@@ -146,7 +146,10 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** The session expired or never existed: this entry was not applied, an earlier one with the same sequence may have been. */
+    /**
+     * The session expired or never existed: this entry was not applied, an earlier one with the same sequence may have
+     * been.
+     */
     record SessionUnknown() implements CommandResult {
         @Override
         public int type() {
@@ -179,7 +182,10 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** The keys of a command that needs one slot are in several; nothing changed. A router refuses such a command before. */
+    /**
+     * The keys of a command that needs one slot are in several; nothing changed. A router refuses such a command
+     * before.
+     */
     record CrossSlot() implements CommandResult {
         @Override
         public int type() {
@@ -215,7 +221,8 @@ public sealed interface CommandResult extends Encodable {
     /**
      * The shard was split.
      *
-     * @param index of the log's entry that did it, which is also where the new shard's log begins: its first entry is the next
+     * @param index of the log's entry that did it, which is also where the new shard's log begins: its first entry is
+     *     the next
      */
     record ShardSplit(long index) implements CommandResult {
         @Override

@@ -36,7 +36,6 @@ public sealed interface ExpiryChange extends Encodable {
      */
     record After(long millis) implements ExpiryChange {
 
-        /** Checks the sign. */
         public After {
             if (millis <= 0) {
                 throw new IllegalArgumentException("expiry after " + millis + " ms: must be positive");

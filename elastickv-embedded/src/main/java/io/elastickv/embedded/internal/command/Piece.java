@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What goes from one shard to another with some slots: the entries, and what is remembered of sessions, so that a retry is
- * answered by the new owner as the old one would have.
+ * What goes from one shard to another with some slots: the entries, and what is remembered of sessions, so that a retry
+ * is answered by the new owner as the old one would have.
  *
  * @param logTimeMillis the log's time of the old owner: what was expired there stays so
  * @param versionFloor no version that the old owner gave in these slots is larger
@@ -43,7 +43,6 @@ public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, 
      * @param results in the order of their sequences
      */
     public record Session(long id, long lastUseMillis, long floor, List<Result> results) implements Writable {
-        /** Copies the list. */
         public Session {
             results = List.copyOf(results);
         }
@@ -55,7 +54,6 @@ public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, 
         }
     }
 
-    /** Copies the lists. */
     public Piece {
         entries = List.copyOf(entries);
         sessions = List.copyOf(sessions);

@@ -20,8 +20,8 @@ public final class PieceParts {
     }
 
     /**
-     * Parts of about {@code mostBytes} at most, or of a single entry or result that is larger; one at least. A session whose results
-     * are in several parts is in each of these.
+     * Parts of about {@code mostBytes} at most, or of a single entry or result that is larger; one at least. A session
+     * whose results are in several parts is in each of these.
      */
     public static List<Piece> of(Piece whole, int mostBytes) {
         PieceParts division = new PieceParts(whole, mostBytes);

@@ -40,11 +40,7 @@ public sealed interface Precondition extends Encodable {
         }
     }
 
-    /**
-     * The key exists with this version.
-     *
-     * @param version the version
-     */
+    /** The key exists with this version. */
     record VersionIs(long version) implements Precondition {
         @Override
         public int type() {
@@ -64,7 +60,6 @@ public sealed interface Precondition extends Encodable {
      */
     record ValueIs(byte[] value) implements Precondition {
 
-        /** Checks the length. */
         public ValueIs {
             CommandLimits.checkValue(value);
         }
@@ -83,7 +78,6 @@ public sealed interface Precondition extends Encodable {
     /**
      * The key exists with this version and this expiry.
      *
-     * @param version the version
      * @param expiresAtMillis when it expires, in milliseconds since 1970; 0 for never
      */
     record Unchanged(long version, long expiresAtMillis) implements Precondition {

@@ -8,14 +8,9 @@ import java.util.List;
 /** A read of a shard's state. It is in no log; it travels between nodes when the asker has no replica. */
 public sealed interface Query extends Encodable {
 
-    /**
-     * Reads a key. Answered by {@link QueryResult.Value}.
-     *
-     * @param key the key
-     */
+    /** Reads a key. Answered by {@link QueryResult.Value}. */
     record Get(byte[] key) implements Query {
 
-        /** Checks the length. */
         public Get {
             CommandLimits.checkKey(key);
         }
@@ -31,14 +26,9 @@ public sealed interface Query extends Encodable {
         }
     }
 
-    /**
-     * Reads what is known of a key without its value. Answered by {@link QueryResult.Described}.
-     *
-     * @param key the key
-     */
+    /** Reads what is known of a key without its value. Answered by {@link QueryResult.Described}. */
     record Describe(byte[] key) implements Query {
 
-        /** Checks the length. */
         public Describe {
             CommandLimits.checkKey(key);
         }
@@ -57,12 +47,9 @@ public sealed interface Query extends Encodable {
     /**
      * Reads several keys of the shard: at one point in time if they share a slot. Answered by
      * {@link QueryResult.Values}.
-     *
-     * @param keys the keys
      */
     record GetMany(List<byte[]> keys) implements Query {
 
-        /** Checks the lengths. */
         public GetMany {
             keys.forEach(CommandLimits::checkKey);
         }
@@ -87,7 +74,6 @@ public sealed interface Query extends Encodable {
      */
     record Scan(long cursor, int limit) implements Query {
 
-        /** Checks both. */
         public Scan {
             ScanPosition.ofCursor(cursor);
             checkLimit(limit);
@@ -105,7 +91,9 @@ public sealed interface Query extends Encodable {
         }
     }
 
-    /** Counts the keys of the shard, those expired but not yet removed included. Answered by {@link QueryResult.Count}. */
+    /**
+     * Counts the keys of the shard, those expired but not yet removed included. Answered by {@link QueryResult.Count}.
+     */
     record Size() implements Query {
         @Override
         public int type() {
@@ -113,14 +101,9 @@ public sealed interface Query extends Encodable {
         }
     }
 
-    /**
-     * Counts the keys of a slot, those expired but not yet removed included. Answered by {@link QueryResult.Count}.
-     *
-     * @param slot the slot
-     */
+    /** Counts the keys of a slot, those expired but not yet removed included. Answered by {@link QueryResult.Count}. */
     record SlotSize(int slot) implements Query {
 
-        /** Checks the bounds. */
         public SlotSize {
             checkSlot(slot);
         }
@@ -139,12 +122,10 @@ public sealed interface Query extends Encodable {
     /**
      * Lists keys of a slot. Answered by {@link QueryResult.Keys}.
      *
-     * @param slot the slot
      * @param limit at most how many, from 1 on
      */
     record SlotKeys(int slot, int limit) implements Query {
 
-        /** Checks the bounds. */
         public SlotKeys {
             checkSlot(slot);
             checkLimit(limit);
@@ -188,7 +169,6 @@ public sealed interface Query extends Encodable {
      */
     record CountSlots(int first, int last) implements Query {
 
-        /** Checks the bounds. */
         public CountSlots {
             checkSlot(first);
             checkSlot(last);

@@ -98,8 +98,8 @@ public sealed interface QueryResult extends Encodable {
      * A page of a scan.
      *
      * @param keys the keys, possibly none, possibly more than the limit
-     * @param nextCursor where to go on: a {@link ScanPosition} of this shard, or the first one behind the shard's run of
-     *     slots, or 0 after the last slot of all
+     * @param nextCursor where to go on: a {@link ScanPosition} of this shard, or the first one behind the shard's run
+     *     of slots, or 0 after the last slot of all
      */
     record Page(List<byte[]> keys, long nextCursor) implements QueryResult {
         @Override
@@ -131,11 +131,7 @@ public sealed interface QueryResult extends Encodable {
         }
     }
 
-    /**
-     * Some keys.
-     *
-     * @param keys the keys
-     */
+    /** Some keys. */
     record Keys(List<byte[]> keys) implements QueryResult {
         @Override
         public int type() {

@@ -4,11 +4,10 @@ import java.util.zip.CRC32C;
 
 /**
  * A position in the scan order, which is by slot and then by a hash of the key: the same on every replica, whatever its
- * storage looks like. As a cursor it is one number: slot (14 bits), hash (24 bits), scan id (15 bits), from the top. That is
- * below 2^53, as there are Redis clients that keep cursors in floating point numbers. Keys of one slot with equal hashes are
- * never separated by a page's end.
+ * storage looks like. As a cursor it is one number: slot (14 bits), hash (24 bits), scan id (15 bits), from the top.
+ * That is below 2^53, as there are Redis clients that keep cursors in floating point numbers. Keys of one slot with
+ * equal hashes are never separated by a page's end.
  *
- * @param slot the slot
  * @param hash the hash, not negative
  * @param scanId made up at random, not 0, by the node that starts the scan and kept to its end; it tells replicas which
  *     snapshots of keys belong to this scan. 0 stands for an unknown scan
@@ -23,7 +22,6 @@ public record ScanPosition(int slot, int hash, int scanId) {
 
     private static final int MAX_HASH = 0xff_ffff;
 
-    /** Checks the parts. */
     public ScanPosition {
         if (slot < 0 || slot >= SLOTS || hash < 0 || hash > MAX_HASH || scanId < 0 || scanId > MAX_SCAN_ID) {
             throw new IllegalArgumentException(

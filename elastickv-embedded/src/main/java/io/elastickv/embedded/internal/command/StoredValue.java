@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A value as it is stored.
  *
- * @param value the value
  * @param version the log index of the last change of the value
  * @param expiresAtMillis when it expires, in milliseconds since 1970; 0 for never
  */

@@ -19,17 +19,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right to write to a directory. Other processes are kept out by a lock of the system on the file {@value #FILE}; but the
- * system gives up all locks that a process has on a file as soon as any part of the process closes that file, be it to
- * copy it. Therefore
+ * The right to write to a directory. Other processes are kept out by a lock of the system on the file {@value #FILE};
+ * but the system gives up all locks that a process has on a file as soon as any part of the process closes that file,
+ * be it to copy it. Therefore
  *
  * <ul>
- *   <li>who owns what is also kept in the process, by the identity of the files, so that the file is never opened a second
- *       time here;
+ *   <li>who owns what is also kept in the process, by the identity of the files, so that the file is never opened a
+ *       second time here;
  *   <li>{@link #renew} takes the lock again without letting anybody in, and finds out whether the file is still there;
- *   <li>{@link #check} finds out whether somebody else has had the directory meanwhile: every owner puts a new file in the
- *       place of the one that {@link #mark} names. Who checks before each write does not write into the files of another one,
- *       and who checks after a sync knows that the next owner will read what was synced.
+ *   <li>{@link #check} finds out whether somebody else has had the directory meanwhile: every owner puts a new file in
+ *       the place of the one that {@link #mark} names. Who checks before each write does not write into the files of
+ *       another one, and who checks after a sync knows that the next owner will read what was synced.
  * </ul>
  *
  * <p>Thread-safe.
@@ -51,8 +51,8 @@ public final class DirectoryLock implements AutoCloseable {
     private static final Set<Object> OWNERS = new HashSet<>();
 
     /**
-     * Open lock files that are locked by the same library under another class loader: closing them would unlock them. They
-     * are used at the next attempt.
+     * Open lock files that are locked by the same library under another class loader: closing them would unlock them.
+     * They are used at the next attempt.
      */
     private static final Map<Object, FileChannel> PARKED = new HashMap<>();
 
@@ -137,7 +137,10 @@ public final class DirectoryLock implements AutoCloseable {
         return key == null ? file.toRealPath() : key;
     }
 
-    /** {@code file} was just replaced by this owner with one of this {@code content}, as every owner does once, and only then. */
+    /**
+     * {@code file} was just replaced by this owner with one of this {@code content}, as every owner does once, and only
+     * then.
+     */
     public void mark(Path file, String content) throws IOException {
         BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
         mark = new Mark(file, content, now.fileKey(), now.lastModifiedTime());
@@ -166,8 +169,8 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * As {@link #check}, unless that was a moment ago: the next owner needs longer than that from its mark to the first file that
-     * it changes. What is acknowledged needs the other one.
+     * As {@link #check}, unless that was a moment ago: the next owner needs longer than that from its mark to the first
+     * file that it changes. What is acknowledged needs the other one.
      */
     void checkLately() throws IOException {
         checkBefore();

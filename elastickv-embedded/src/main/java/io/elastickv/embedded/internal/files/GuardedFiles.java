@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Files in a directory that may get lost to another process, see {@link DirectoryLock}. Nothing is changed without having
- * looked, and nothing counts as synced unless the directory was still the owner's afterwards.
+ * Files in a directory that may get lost to another process, see {@link DirectoryLock}. Nothing is changed without
+ * having looked, and nothing counts as synced unless the directory was still the owner's afterwards.
  */
 final class GuardedFiles implements NodeFiles {
 

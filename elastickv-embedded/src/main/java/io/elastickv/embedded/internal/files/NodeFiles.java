@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The file operations that the log and the checkpoints need, and nothing more: the seam at which tests inject faults and
- * power cuts. All methods may block; implementations are used by several threads, each {@link NodeFile} that writes by
- * one.
+ * The file operations that the log and the checkpoints need, and nothing more: the seam at which tests inject faults
+ * and power cuts. All methods may block; implementations are used by several threads, each {@link NodeFile} that writes
+ * by one.
  */
 public interface NodeFiles {
 
@@ -42,7 +42,10 @@ public interface NodeFiles {
     /** Whether {@code path} is there. */
     boolean exists(Path path) throws IOException;
 
-    /** Makes creations, deletions and new names in {@code directory} durable, as far as the file system lets a program do that. */
+    /**
+     * Makes creations, deletions and new names in {@code directory} durable, as far as the file system lets a program
+     * do that.
+     */
     void forceDirectory(Path directory) throws IOException;
 
     /** One open file; all access is positional. */

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a node begins to take part once its cluster is known: it learns who the others are and which shard owns what, then its
- * replicas start. Done once, by one thread.
+ * How a node begins to take part once its cluster is known: it learns who the others are and which shard owns what,
+ * then its replicas start. Done once, by one thread.
  */
 final class Bootstrap {
 
@@ -50,8 +50,6 @@ final class Bootstrap {
     private final NodeThreads threads;
 
     /**
-     * Makes it.
-     *
      * @param storage null if the node is storage-less
      * @param loopOf the loop that serves a group
      */
@@ -76,8 +74,8 @@ final class Bootstrap {
     /**
      * The cluster has formed, or this node comes back to it.
      *
-     * @param recovered the replicas of a directory that has been part of the cluster before; null if the node is new in it.
-     *     If this fails, those that have not started are closed, the others are closed with the node
+     * @param recovered the replicas of a directory that has been part of the cluster before; null if the node is new in
+     *     it. If this fails, those that have not started are closed, the others are closed with the node
      * @param opened called once they have started: the node takes part from then on
      * @throws RuntimeException if the node cannot take part; the message says why
      */

@@ -4,7 +4,10 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Settings that count when a cluster is formed: on a later start somebody may have changed one, and wait for the effect. */
+/**
+ * Settings that count when a cluster is formed: on a later start somebody may have changed one, and wait for the
+ * effect.
+ */
 final class IgnoredSettings {
 
     private IgnoredSettings() {}

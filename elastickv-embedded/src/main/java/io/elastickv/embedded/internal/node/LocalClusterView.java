@@ -66,8 +66,6 @@ final class LocalClusterView implements ClusterView {
     private final LocalClusterAdmin admin;
 
     /**
-     * Makes it.
-     *
      * @param failure why the node has stopped serving; null if it has not
      * @param tellOthers has the other nodes told soon what is new here
      */
@@ -243,7 +241,7 @@ final class LocalClusterView implements ClusterView {
     @Override
     public ClusterListener.Registration subscribe(ClusterListener listener) {
         // An object of its own for each subscription, so that closing one twice does not end another.
-        ClusterListener subscription = listener::onEvent;
+        ClusterListener subscription = event -> listener.onEvent(event);
         add(subscription);
         return () -> events.remove(subscription);
     }

@@ -37,8 +37,8 @@ import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 
 /**
- * What a node that keeps data has and a storage-less one has not: its directory and its log, the replicas that are made of them,
- * their checkpoints, and what splits hand over. Thread-safe.
+ * What a node that keeps data has and a storage-less one has not: its directory and its log, the replicas that are made
+ * of them, their checkpoints, and what splits hand over. Thread-safe.
  */
 public final class NodeStorage implements AutoCloseable {
 
@@ -141,8 +141,8 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /**
-     * Makes the replicas of a directory that has been part of the cluster before, while {@code meanwhile} is done, which takes
-     * as long. They do not take part yet, and are closed again if {@code meanwhile} fails.
+     * Makes the replicas of a directory that has been part of the cluster before, while {@code meanwhile} is done,
+     * which takes as long. They do not take part yet, and are closed again if {@code meanwhile} fails.
      *
      * @throws IllegalStateException if a replica cannot be made of what there is
      */

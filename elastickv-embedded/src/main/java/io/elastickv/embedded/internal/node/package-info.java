@@ -1,4 +1,7 @@
-/** Wires the parts of a node, starts and closes them in order, and gives them the faces of the API. Start at {@code EmbeddedNode}. */
+/**
+ * Wires the parts of a node, starts and closes them in order, and gives them the faces of the API. Start at
+ * {@code EmbeddedNode}.
+ */
 @NullMarked
 package io.elastickv.embedded.internal.node;
 

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 final class Applying {
 
     private static final int MAX_ENTRIES_PER_ITERATION = 1024;
-    /** Of those that come from the log, for a replica that has to catch up: nobody waits for it, but others are on its loop. */
+    /**
+     * Of those that come from the log, for a replica that has to catch up: nobody waits for it, but others are on its
+     * loop.
+     */
     private static final int MAX_ENTRIES_FROM_LOG = 256;
 
     private static final long MAX_BYTES_PER_ITERATION = 8 << 20;

@@ -7,7 +7,10 @@ import io.elastickv.embedded.internal.raft.log.LogReadCallback;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Reads entries of a group that are no longer in memory: what the log's reader thread has found comes to the group's loop. */
+/**
+ * Reads entries of a group that are no longer in memory: what the log's reader thread has found comes to the group's
+ * loop.
+ */
 final class EntryReader {
 
     private final ReplicaGroup group;

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * group that was touched emit its effects once, and hands log writes and messages on in one batch each: batch size is
  * what decides the CPU time per operation.
  *
- * <p>Nothing that runs here may block, except that the loop waits for the disk where that is quick: see {@link
- * NodeLog#commitHere}. {@link #execute} may be called from any thread, all else only on the loop.
+ * <p>Nothing that runs here may block, except that the loop waits for the disk where that is quick: see
+ * {@link NodeLog#commitHere}. {@link #execute} may be called from any thread, all else only on the loop.
  */
 public final class EventLoop implements Executor, AutoCloseable {
 
@@ -37,7 +37,9 @@ public final class EventLoop implements Executor, AutoCloseable {
         void tick(long nowNanos);
     }
 
-    /** What is around a loop: where it waits, sends, and tells others. For the loop's thread, except {@link #wakeup}. */
+    /**
+     * What is around a loop: where it waits, sends, and tells others. For the loop's thread, except {@link #wakeup}.
+     */
     public interface Surroundings {
         /** The loop begins. */
         void started();
@@ -162,7 +164,9 @@ public final class EventLoop implements Executor, AutoCloseable {
         }
     }
 
-    /** Whether the caller runs on a loop, be it of this node or another: whoever waits there holds up what it waits for. */
+    /**
+     * Whether the caller runs on a loop, be it of this node or another: whoever waits there holds up what it waits for.
+     */
     public static boolean isOnAny() {
         return Thread.currentThread() instanceof LoopThread;
     }
@@ -203,7 +207,10 @@ public final class EventLoop implements Executor, AutoCloseable {
         }
     }
 
-    /** Lets {@code ticker} be ticked once at {@code atNanos} of {@link #nowNanos()}, beside the regular ticks, if it has any. */
+    /**
+     * Lets {@code ticker} be ticked once at {@code atNanos} of {@link #nowNanos()}, beside the regular ticks, if it has
+     * any.
+     */
     public void tickAt(Ticker ticker, long atNanos) {
         alarms.add(new Alarm(atNanos, ticker));
     }
@@ -238,7 +245,10 @@ public final class EventLoop implements Executor, AutoCloseable {
         }
     }
 
-    /** The loop must outlive what the application does to the memory that they share: callers wait for it without a limit. */
+    /**
+     * The loop must outlive what the application does to the memory that they share: callers wait for it without a
+     * limit.
+     */
     private boolean iterateGuarded() {
         try {
             return iterate();
@@ -316,8 +326,8 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     /**
-     * How long the loop has waited for work or for the disk since its start, in nanoseconds. The rest of the time it worked, or had
-     * work and waited for a processor. Any thread.
+     * How long the loop has waited for work or for the disk since its start, in nanoseconds. The rest of the time it
+     * worked, or had work and waited for a processor. Any thread.
      */
     public long waitedNanos() {
         return waitedNanos;

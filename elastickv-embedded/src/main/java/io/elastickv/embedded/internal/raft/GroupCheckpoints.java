@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The durable copies of a group's state, as its loop sees them: at most one is being written, at most one being fetched,
- * and one that was fetched waits here until nothing is being written. On the group's loop.
+ * The durable copies of a group's state, as its loop sees them: at most one is being written, at most one being
+ * fetched, and one that was fetched waits here until nothing is being written. On the group's loop.
  */
 final class GroupCheckpoints {
 
@@ -41,11 +41,7 @@ final class GroupCheckpoints {
     private long retryAtNanos = NEVER;
     private boolean closed;
 
-    /**
-     * Makes it.
-     *
-     * @param onChange called on the loop when there is something new to do
-     */
+    /** @param onChange called on the loop when there is something new to do */
     GroupCheckpoints(
             int groupId,
             EventLoop loop,
@@ -73,10 +69,6 @@ final class GroupCheckpoints {
 
     void applied(long bytes) {
         bytesSinceNewest += bytes;
-    }
-
-    boolean isWriting() {
-        return writing != null;
     }
 
     // ---- writing one

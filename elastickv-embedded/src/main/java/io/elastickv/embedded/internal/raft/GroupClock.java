@@ -1,11 +1,12 @@
 package io.elastickv.embedded.internal.raft;
 
 /**
- * The wall clock as a leader uses it: never behind the time that the log has seen, and running on from there. Without it,
- * a leader whose clock is behind its predecessor's would stamp the same time on everything until its clock has caught up,
- * and nothing would expire meanwhile. (A hybrid clock after Kulkarni et al., "Logical Physical Clocks", 2014, with the
- * monotonic clock in place of the logical part.) It runs on a little slower, as clocks are set right that must not jump back, or a
- * clock that was ahead once would be believed for ever. Owned by a loop; {@link #aheadMillis()} is thread-safe.
+ * The wall clock as a leader uses it: never behind the time that the log has seen, and running on from there. Without
+ * it, a leader whose clock is behind its predecessor's would stamp the same time on everything until its clock has
+ * caught up, and nothing would expire meanwhile. (A hybrid clock after Kulkarni et al., "Logical Physical Clocks",
+ * 2014, with the monotonic clock in place of the logical part.) It runs on a little slower, as clocks are set right
+ * that must not jump back, or a clock that was ahead once would be believed for ever. Owned by a loop;
+ * {@link #aheadMillis()} is thread-safe.
  */
 final class GroupClock {
 

@@ -9,7 +9,9 @@ public interface GroupListener {
     /** The leader or the term changed. */
     void leaderChanged(int groupId, long term, @Nullable String leader);
 
-    /** The members, by their ids, are these for sure: told once at the start, and when a change of them is committed. */
+    /**
+     * The members, by their ids, are these for sure: told once at the start, and when a change of them is committed.
+     */
     default void configurationChanged(int groupId, Configuration committed) {}
 
     /** The replica stopped for good. */

@@ -4,8 +4,8 @@ import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.util.List;
 
 /**
- * The durable copies of one group's state machine. The group says when one is made, and when one is fetched from another
- * replica and takes the state's place; how that is done is the business of whoever implements this.
+ * The durable copies of one group's state machine. The group says when one is made, and when one is fetched from
+ * another replica and takes the state's place; how that is done is the business of whoever implements this.
  */
 public interface GroupSnapshots {
 
@@ -21,7 +21,8 @@ public interface GroupSnapshots {
     record Snapshot(long index, long term, long bytes, long keys, long epoch) {}
 
     /**
-     * Takes hold of the state as it is now. On the group's loop; takes microseconds. The state machine may go on at once.
+     * Takes hold of the state as it is now. On the group's loop; takes microseconds. The state machine may go on at
+     * once.
      *
      * @param index of the last entry applied
      * @param term of that entry
@@ -30,8 +31,8 @@ public interface GroupSnapshots {
     Capture capture(long index, long term, Configuration configuration);
 
     /**
-     * Fetches the state of the replica on {@code node}, makes it durable here and gets it ready to take the place of the
-     * state machine's. On the group's loop; does not block.
+     * Fetches the state of the replica on {@code node}, makes it durable here and gets it ready to take the place of
+     * the state machine's. On the group's loop; does not block.
      *
      * @param leastIndex the log of that replica no longer reaches back to entries at or below this one
      * @param callback told the end, on any thread
@@ -47,7 +48,9 @@ public interface GroupSnapshots {
      */
     long leasedIndex();
 
-    /** The node follows this leader's log: a state that it has fetched is in use there, and no reason to keep the log. */
+    /**
+     * The node follows this leader's log: a state that it has fetched is in use there, and no reason to keep the log.
+     */
     void follows(String node);
 
     /** A state that was taken hold of. */

@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.raft;
 
-/** Has a group ticked: with every tick of its loop, or only at its deadline while it is quiescent. On the group's loop. */
+/**
+ * Has a group ticked: with every tick of its loop, or only at its deadline while it is quiescent. On the group's loop.
+ */
 final class GroupTimer {
 
     private final EventLoop loop;

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the leadership to where the placement wants it, so that leaders stay spread over the nodes: with an election when
- * the group is new, with a transfer a while after the preferred leader's node came back. On the group's loop.
+ * Brings the leadership to where the placement wants it, so that leaders stay spread over the nodes: with an election
+ * when the group is new, with a transfer a while after the preferred leader's node came back. On the group's loop.
  */
 final class LeaderPreference {
 
@@ -23,7 +23,9 @@ final class LeaderPreference {
     /** How long an election may take before another is started. */
     private static final long CANDIDATE_NANOS = 100_000_000L;
 
-    /** The replicas of a shard that was split off come into being within milliseconds of each other, and callers wait. */
+    /**
+     * The replicas of a shard that was split off come into being within milliseconds of each other, and callers wait.
+     */
     private static final long PAUSE_AT_BIRTH_NANOS = 2_000_000L;
 
     private static final long LONGEST_PAUSE_AT_BIRTH_NANOS = 8_000_000L;

@@ -23,9 +23,9 @@ public final class Leadership {
     }
 
     /**
-     * Hands the leadership to the replica on {@code node}, if that could take it at once: while it is handed over nothing is
-     * proposed, so one that lags, or was just lost with its directory, would hold everybody up; and one that has not applied
-     * its log serves nobody before it has.
+     * Hands the leadership to the replica on {@code node}, if that could take it at once: while it is handed over
+     * nothing is proposed, so one that lags, or was just lost with its directory, would hold everybody up; and one that
+     * has not applied its log serves nobody before it has.
      *
      * @param appliedIndex up to where that replica has applied, by what it has said; negative if it has no state
      * @return whether it is being handed over
@@ -93,8 +93,9 @@ public final class Leadership {
     }
 
     /**
-     * Leads the first term of a group that was just split off, at once; campaigns, as {@link #campaignAtBirth()}, if it was
-     * not given to this replica. Only in the process that put the split into the parent's log, as the parent's leader.
+     * Leads the first term of a group that was just split off, at once; campaigns, as {@link #campaignAtBirth()}, if it
+     * was not given to this replica. Only in the process that put the split into the parent's log, as the parent's
+     * leader.
      */
     public void leadAtBirth() {
         if (!group.serves()) {
@@ -116,8 +117,8 @@ public final class Leadership {
     }
 
     /**
-     * As {@link #campaign()}, but soon again at first, as the leader-to-be of a group that was just split off: callers wait
-     * for it, and the other replicas come into being at about the same time.
+     * As {@link #campaign()}, but soon again at first, as the leader-to-be of a group that was just split off: callers
+     * wait for it, and the other replicas come into being at about the same time.
      */
     public void campaignAtBirth() {
         if (group.serves()) {

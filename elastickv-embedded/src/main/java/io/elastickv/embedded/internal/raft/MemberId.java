@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.raft;
 /**
  * The identity of a replica as a member of its group: the name of its node and a key that no other replica of the group
  * has or had, as {@code node@key}. A replica that was wiped, or removed and made anew on the same node, is another
- * member: its votes and acknowledgements of before are not its own. In a group whose members never change the key may be
- * left out.
+ * member: its votes and acknowledgements of before are not its own. In a group whose members never change the key may
+ * be left out.
  */
 public final class MemberId {
 

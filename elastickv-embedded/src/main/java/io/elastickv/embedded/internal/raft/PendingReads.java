@@ -12,8 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of a group on their way: those of one iteration ask for a read point together, wait for it, and then for the
- * state machine to reach it. On the group's loop.
+ * The reads of a group on their way: those of one iteration ask for a read point together, wait for it, and then for
+ * the state machine to reach it. On the group's loop.
  */
 final class PendingReads {
 

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.raft;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a group's proposals back for a bounded time, so that its leader can be seen standing still together with those of
- * other groups. Proposals wait meanwhile, they do not fail; reads go on. On the group's loop.
+ * Holds a group's proposals back for a bounded time, so that its leader can be seen standing still together with those
+ * of other groups. Proposals wait meanwhile, they do not fail; reads go on. On the group's loop.
  *
  * <p>A freeze ends with {@link #thaw}; by itself when its time is up, when the leadership is lost, and when the replica
  * ends. So whoever asked for it may die.

@@ -104,8 +104,8 @@ final class ProposalQueue {
     }
 
     /**
-     * The leadership is lost. What is committed will still be applied here and answered then; whether the rest will be is
-     * up to the next leader. Sessions make asking again safe.
+     * The leadership is lost. What is committed will still be applied here and answered then; whether the rest will be
+     * is up to the next leader. Sessions make asking again safe.
      */
     void leadershipLost(long commitIndex) {
         Pending last;

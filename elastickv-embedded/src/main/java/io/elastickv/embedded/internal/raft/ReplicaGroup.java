@@ -37,9 +37,9 @@ import org.slf4j.LoggerFactory;
  * <p>Inside, and to the transport, members go by their {@linkplain MemberId ids}; everywhere else by the names of their
  * nodes.
  *
- * <p>All methods are called on the group's loop, unless thread-safe. An exception in {@link StateMachine#apply}
- * or in the core, or a failed log write, stops the replica for good: it neither votes nor acknowledges any more. A
- * checkpoint that cannot be written or fetched does not: the replica goes on with the state it has.
+ * <p>All methods are called on the group's loop, unless thread-safe. An exception in {@link StateMachine#apply} or in
+ * the core, or a failed log write, stops the replica for good: it neither votes nor acknowledges any more. A checkpoint
+ * that cannot be written or fetched does not: the replica goes on with the state it has.
  */
 public final class ReplicaGroup implements EventLoop.Ticker {
 
@@ -246,8 +246,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     /**
-     * Takes no more proposals into the log until {@link #thaw}, for at most {@code maxNanos}; they wait. Tells {@code
-     * callback} when everything before is applied. Only a leader does so, and for one at a time.
+     * Takes no more proposals into the log until {@link #thaw}, for at most {@code maxNanos}; they wait. Tells
+     * {@code callback} when everything before is applied. Only a leader does so, and for one at a time.
      */
     public void freeze(long maxNanos, FreezeCallback callback) {
         if (failed || closed) {

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds what the callers of this node may have under way, by count and by bytes. Patient operations wait for room, large ones in
- * a line of their own: there may be room for a read for as long as there is none for them. Thread-safe.
+ * Bounds what the callers of this node may have under way, by count and by bytes. Patient operations wait for room,
+ * large ones in a line of their own: there may be room for a read for as long as there is none for them. Thread-safe.
  */
 final class Admission {
 
@@ -20,8 +20,8 @@ final class Admission {
     private static final int LARGE_BYTES = 64 << 10;
 
     /**
-     * So many patient operations are under way at once; the others come to it as these end. That is enough to keep all shards
-     * busy, and each ends soon after it has begun: who waits in vain knows that nothing has happened.
+     * So many patient operations are under way at once; the others come to it as these end. That is enough to keep all
+     * shards busy, and each ends soon after it has begun: who waits in vain knows that nothing has happened.
      */
     private static final int MAX_PATIENT = 4096;
 
@@ -45,8 +45,8 @@ final class Admission {
     }
 
     /**
-     * Admits {@code operation} if there is room, and nobody waits for it already who is as patient. Large ones pass nobody, or
-     * those who are refused and come again would leave no room to those who wait.
+     * Admits {@code operation} if there is room, and nobody waits for it already who is as patient. Large ones pass
+     * nobody, or those who are refused and come again would leave no room to those who wait.
      */
     boolean take(ShardOperation operation, int operationBytes) {
         boolean passes = operationBytes < LARGE_BYTES && !operation.patient;
@@ -85,7 +85,9 @@ final class Admission {
                 RETRY_AFTER);
     }
 
-    /** Admits {@code operation}, for which there was no room, as soon as there is, in turn; then {@code start} is run. */
+    /**
+     * Admits {@code operation}, for which there was no room, as soon as there is, in turn; then {@code start} is run.
+     */
     void await(ShardOperation operation, int operationBytes, Runnable start) {
         lineOf(operationBytes).add(new Waiting(operation, operationBytes, start));
         admitWaiting(); // there may be room by now, and nobody else who would see that
@@ -122,8 +124,8 @@ final class Admission {
     }
 
     /**
-     * Refuses those that have waited until their deadline, and lets those go on that waited behind them. Also one that found no
-     * room while another, which was refused then, was being counted: nobody may end later who would see to it.
+     * Refuses those that have waited until their deadline, and lets those go on that waited behind them. Also one that
+     * found no room while another, which was refused then, was being counted: nobody may end later who would see to it.
      */
     void expire(long nowNanos) {
         List<Waiting> late = new ArrayList<>();
@@ -159,8 +161,9 @@ final class Admission {
     }
 
     /**
-     * Whether a large command may be sent now: on its way it is in memory several times. Those that may not wait, instead of
-     * being refused again and again by a leader that is busy with the others. To be followed by {@link #sent}.
+     * Whether a large command may be sent now: on its way it is in memory several times. Those that may not wait,
+     * instead of being refused again and again by a leader that is busy with the others. To be followed by
+     * {@link #sent}.
      */
     boolean maySend(ShardOperation.Write write) {
         if (write.admittedBytes < LARGE_BYTES || write.sendingBytes > 0) {

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How one attempt of an operation reaches a replica of the shard, the one here or one elsewhere, and what comes back. On
- * the loop of the shard's client.
+ * How one attempt of an operation reaches a replica of the shard, the one here or one elsewhere, and what comes back.
+ * On the loop of the shard's client.
  */
 final class Attempts {
 
@@ -106,8 +106,8 @@ final class Attempts {
     }
 
     /**
-     * Proposes {@code envelope} here if the leader may be here, else asks another node to: the leader, or if that does not
-     * answer another replica, which hands it on if it can.
+     * Proposes {@code envelope} here if the leader may be here, else asks another node to: the leader, or if that does
+     * not answer another replica, which hands it on if it can.
      */
     void write(ShardOperation.Write write, byte[] envelope, long timeoutNanos) {
         int attempt = write.currentAttempt;
@@ -217,8 +217,8 @@ final class Attempts {
     }
 
     /**
-     * Whether to try it by way of others though there is a replica here: every other time, as that one may be cut off from a
-     * leader that the others reach.
+     * Whether to try it by way of others though there is a replica here: every other time, as that one may be cut off
+     * from a leader that the others reach.
      */
     private static boolean goesRound(ShardOperation operation) {
         return operation.attemptsHere % 2 == 0;

@@ -29,8 +29,8 @@ final class Backoff {
     }
 
     /**
-     * After the {@code attempts}th attempt at a shard. Who leads may be known only to the last of its replicas that is asked,
-     * so the waits grow once in a round of them; those for an overloaded leader each time.
+     * After the {@code attempts}th attempt at a shard. Who leads may be known only to the last of its replicas that is
+     * asked, so the waits grow once in a round of them; those for an overloaded leader each time.
      */
     long afterAttempt(int attempts, boolean overloaded) {
         return spread(

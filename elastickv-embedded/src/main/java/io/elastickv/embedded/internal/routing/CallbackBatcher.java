@@ -13,10 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs callbacks on an executor, one task for as many as are waiting: an event loop that completes hundreds of operations
- * in one iteration wakes the executor once. While one task is busy with slow callbacks, what comes later is given to
- * another thread of the executor; and so is, by {@link #help}, what the task has taken already, as a callback may wait for
- * one that is behind it. Thread-safe.
+ * Runs callbacks on an executor, one task for as many as are waiting: an event loop that completes hundreds of
+ * operations in one iteration wakes the executor once. While one task is busy with slow callbacks, what comes later is
+ * given to another thread of the executor; and so is, by {@link #help}, what the task has taken already, as a callback
+ * may wait for one that is behind it. Thread-safe.
  */
 public final class CallbackBatcher implements Runnable {
 
@@ -68,8 +68,8 @@ public final class CallbackBatcher implements Runnable {
     }
 
     /**
-     * What this thread adds waits for its next {@link #flush} from now on: for event loops, whose other work must not wait while the
-     * threads of the callers take the processor.
+     * What this thread adds waits for its next {@link #flush} from now on: for event loops, whose other work must not
+     * wait while the threads of the callers take the processor.
      */
     public void batchThoseOfThisThread() {
         batching.set(true);
@@ -118,8 +118,8 @@ public final class CallbackBatcher implements Runnable {
     }
 
     /**
-     * Gives to other threads what waits behind a callback that has not ended since the last call, and what found no thread.
-     * To be called every now and then, by one thread at a time.
+     * Gives to other threads what waits behind a callback that has not ended since the last call, and what found no
+     * thread. To be called every now and then, by one thread at a time.
      */
     public void help() {
         for (Taken taken : running) {

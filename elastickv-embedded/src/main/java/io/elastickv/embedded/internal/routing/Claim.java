@@ -5,8 +5,8 @@ import java.util.List;
 
 /**
  * That a shard owns slots, as of some epoch of its ownership. Of two claims for a slot the one with the larger epoch is
- * right; for that to be so, only what is committed may be claimed, never what is planned. That a slot is not in a claim says
- * nothing.
+ * right; for that to be so, only what is committed may be claimed, never what is planned. That a slot is not in a claim
+ * says nothing.
  *
  * @param shard the shard's number
  * @param epoch of its ownership
@@ -15,7 +15,6 @@ import java.util.List;
  */
 public record Claim(int shard, long epoch, List<SlotRange> slots, List<String> replicas) {
 
-    /** Copies the lists. */
     public Claim {
         slots = List.copyOf(slots);
         replicas = List.copyOf(replicas);

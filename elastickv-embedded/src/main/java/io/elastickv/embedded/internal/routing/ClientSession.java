@@ -12,12 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has every command applied exactly once at a shard (Ongaro's dissertation, section 6.3): the session's id is given by the
- * command that opened it; every command has a sequence number that its retries repeat, and the state machine answers a
- * repeated one with the first result. A command says below which sequence number all answers have arrived, so that results
- * can be forgotten.
+ * Has every command applied exactly once at a shard (Ongaro's dissertation, section 6.3): the session's id is given by
+ * the command that opened it; every command has a sequence number that its retries repeat, and the state machine
+ * answers a repeated one with the first result. A command says below which sequence number all answers have arrived, so
+ * that results can be forgotten.
  *
- * <p>Opens the sessions and leaves them, by commands that the shard's client sends like any other. On that client's loop.
+ * <p>Opens the sessions and leaves them, by commands that the shard's client sends like any other. On that client's
+ * loop.
  */
 final class ClientSession {
 
@@ -86,8 +87,8 @@ final class ClientSession {
     }
 
     /**
-     * Lets the shard forget what it remembers of the session, because this node will not use it again. That takes a command
-     * that does nothing, and acknowledges all before it. If it does not get through the shard forgets in time.
+     * Lets the shard forget what it remembers of the session, because this node will not use it again. That takes a
+     * command that does nothing, and acknowledges all before it. If it does not get through the shard forgets in time.
      *
      * @param then is run once, at the latest when {@code nanos} are over
      */
@@ -112,7 +113,10 @@ final class ClientSession {
                 }));
     }
 
-    /** Lets the shard forget the results of a session that is not used any more: an empty command says that all have arrived. */
+    /**
+     * Lets the shard forget the results of a session that is not used any more: an empty command says that all have
+     * arrived.
+     */
     private void acknowledgeAll(SessionWindow.Session former) {
         long now = loop.nowNanos();
         ShardOperation.Write last = new ShardOperation.Write(
@@ -158,7 +162,10 @@ final class ClientSession {
         return false;
     }
 
-    /** The command with its number. Anew for each attempt: the bytes of an earlier one may be in the log, stamped with its time. */
+    /**
+     * The command with its number. Anew for each attempt: the bytes of an earlier one may be in the log, stamped with
+     * its time.
+     */
     byte[] encode(ShardOperation.Write write) {
         if (write.sessionId == 0) {
             return CommandCodec.encode(Envelope.of(write.command));

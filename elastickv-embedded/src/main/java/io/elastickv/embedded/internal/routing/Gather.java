@@ -22,8 +22,8 @@ final class Gather<T> {
     /**
      * Waits for {@code parts} parts.
      *
-     * @param changes whether the parts change data, so that a failure of one beside the success of another leaves a part
-     *     of the effect behind
+     * @param changes whether the parts change data, so that a failure of one beside the success of another leaves a
+     *     part of the effect behind
      */
     Gather(int parts, boolean changes, Completion<T> completion, Supplier<T> result) {
         this.missing = parts;

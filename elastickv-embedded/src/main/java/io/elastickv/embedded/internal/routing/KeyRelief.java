@@ -13,12 +13,14 @@ import java.util.function.Supplier;
 
 /**
  * Admits the writes of single keys that carry nearly all of a shard's load, so that they leave the leader time for the
- * others: a token bucket for each. Together they get a part of what the leader could do in all; a write that finds no token
- * is refused as overload, and tried again by the router until its deadline. For the thread of the group's loop.
+ * others: a token bucket for each. Together they get a part of what the leader could do in all; a write that finds no
+ * token is refused as overload, and tried again by the router until its deadline. For the thread of the group's loop.
  */
 final class KeyRelief {
 
-    /** All relieved keys of a shard together get this part of what its leader could do; the rest is everybody else's. */
+    /**
+     * All relieved keys of a shard together get this part of what its leader could do; the rest is everybody else's.
+     */
     static final double SHARE = 0.5;
     /** What a write costs besides applying: receiving, logging, sending, answering. About what is measured. */
     private static final double NANOS_PER_WRITE = 10_000;
@@ -29,8 +31,9 @@ final class KeyRelief {
 
     private static final double LEAST_WRITES_PER_SECOND = 10;
     /**
-     * By how much a write may seem to cost more than a second before. What else the machine does is measured too, and weighs the more the
-     * fewer writes there are: if the rate followed it at once, fewer would be admitted, and still fewer after that.
+     * By how much a write may seem to cost more than a second before. What else the machine does is measured too, and
+     * weighs the more the fewer writes there are: if the rate followed it at once, fewer would be admitted, and still
+     * fewer after that.
      */
     private static final double MOST_RISE = 1.1;
     /** A bucket holds the tokens of so many seconds: short bursts pass. */
@@ -59,7 +62,10 @@ final class KeyRelief {
         this.meter = meter;
     }
 
-    /** Admits the writes of these keys from now on, and of no others; those that are relieved already keep their buckets. */
+    /**
+     * Admits the writes of these keys from now on, and of no others; those that are relieved already keep their
+     * buckets.
+     */
     void relieve(Collection<Bytes> keys, long nowNanos) {
         buckets.keySet().retainAll(keys);
         if (keys.isEmpty()) {

@@ -6,9 +6,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What a node may hold on the heap at a time on behalf of callers and other nodes. All of it together, each byte in the
- * several places where it is on its way (request, log, messages to the followers, state machine), must fit beside what the
- * node and the application need themselves. So the limits follow the heap, and a large one has the limits that a network or a
- * disk needs to be busy.
+ * several places where it is on its way (request, log, messages to the followers, state machine), must fit beside what
+ * the node and the application need themselves. So the limits follow the heap, and a large one has the limits that a
+ * network or a disk needs to be busy.
  *
  * @param pendingBytes keys and values of the operations of this node's callers
  * @param forwardedBytes requests of other nodes that are being served
@@ -54,8 +54,8 @@ public record MemoryLimits(
     /**
      * The limit for the operations of this node's callers.
      *
-     * @param chosen what the application asks for, which is lowered, with a warning, if the heap is too small for it; null for
-     *     the default
+     * @param chosen what the application asks for, which is lowered, with a warning, if the heap is too small for it;
+     *     null for the default
      */
     public static long pendingBytes(String node, @Nullable Long chosen) {
         if (chosen == null) {

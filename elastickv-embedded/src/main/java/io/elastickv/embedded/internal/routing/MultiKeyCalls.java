@@ -68,9 +68,11 @@ final class MultiKeyCalls {
     }
 
     /**
-     * Reads {@code keys} from their shards; those of a shard that does not own all of its part any more are divided anew.
+     * Reads {@code keys} from their shards; those of a shard that does not own all of its part any more are divided
+     * anew.
      *
-     * @param divisible whether they may be read at different times, and so in halves if they are too much for one answer
+     * @param divisible whether they may be read at different times, and so in halves if they are too much for one
+     *     answer
      */
     private static void getFrom(
             Requests requests,

@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations that are at one shard, in the order in which they came, and when to look at them next. On the loop of the
- * shard's client.
+ * The operations that are at one shard, in the order in which they came, and when to look at them next. On the loop of
+ * the shard's client.
  */
 final class PendingOperations {
 

@@ -9,9 +9,9 @@ import io.elastickv.embedded.internal.raft.ProposalCallback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the calls of the API ask of the {@link Router}. When the node has as much under way as it admits, those of blocking
- * callers wait for room until their deadline: each of them has a thread that waits already. Others are refused, as they might
- * come without end. Thread-safe.
+ * What the calls of the API ask of the {@link Router}. When the node has as much under way as it admits, those of
+ * blocking callers wait for room until their deadline: each of them has a thread that waits already. Others are
+ * refused, as they might come without end. Thread-safe.
  */
 final class Requests {
 
@@ -97,8 +97,8 @@ final class Requests {
     }
 
     /**
-     * Reads of several slots from their common owner, linearizably; by {@link #whenOpen}. When they have not the same owner
-     * any more, the answer is {@link QueryResult.WrongShard}, and the table another one by then.
+     * Reads of several slots from their common owner, linearizably; by {@link #whenOpen}. When they have not the same
+     * owner any more, the answer is {@link QueryResult.WrongShard}, and the table another one by then.
      *
      * @param dividedBy the table that says that it is their owner; null if what the shard owns does not matter
      */

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes operations from any thread and brings each to the client of the shard that owns its slot. Until the cluster has
- * formed they wait, for as long as their deadlines allow. Shards come and go: the table is replaced as a whole by what is
- * learned. Thread-safe.
+ * formed they wait, for as long as their deadlines allow. Shards come and go: the table is replaced as a whole by what
+ * is learned. Thread-safe.
  */
 public final class Router implements Routes {
 
@@ -141,8 +141,9 @@ public final class Router implements Routes {
     }
 
     /**
-     * Learns who owns what, from any source, in any order: see {@link Claim}. Operations at a shard that does not own their
-     * slot any more go on at the one that does. Takes some ten microseconds if there are news; never blocks. Any thread.
+     * Learns who owns what, from any source, in any order: see {@link Claim}. Operations at a shard that does not own
+     * their slot any more go on at the one that does. Takes some ten microseconds if there are news; never blocks. Any
+     * thread.
      *
      * @return whether there were news
      */
@@ -177,16 +178,17 @@ public final class Router implements Routes {
     }
 
     /**
-     * Calls {@code listener} when a shard does not own a slot that it should by the table, and nobody has said who does: then
-     * is the time to ask. For every such answer, on loops: must not block, and had better remember when it last asked.
+     * Calls {@code listener} when a shard does not own a slot that it should by the table, and nobody has said who
+     * does: then is the time to ask. For every such answer, on loops: must not block, and had better remember when it
+     * last asked.
      */
     public void onStale(IntConsumer listener) {
         staleListener = listener;
     }
 
     /**
-     * Adds a group that is not among the shards, because its keys are others: only {@link #writeTo} and {@link #readFrom}
-     * reach it. Before or after {@link #open}.
+     * Adds a group that is not among the shards, because its keys are others: only {@link #writeTo} and
+     * {@link #readFrom} reach it. Before or after {@link #open}.
      */
     public void addShard(Claim claim, EventLoop loop) {
         synchronized (lock) {
@@ -197,20 +199,6 @@ public final class Router implements Routes {
             added = more;
         }
         server.register(handlers);
-    }
-
-    /** Removes what {@link #addShard} added; what is under way there fails. */
-    public void closeShard(int shard) {
-        ShardRoute route;
-        synchronized (lock) {
-            Map<Integer, ShardRoute> fewer = new HashMap<>(added);
-            route = fewer.remove(shard);
-            added = fewer;
-        }
-        ShardClient client = route == null ? null : route.client();
-        if (client != null) {
-            client.loop().executeUnlessEnded(() -> client.close("the group is not used any more"));
-        }
     }
 
     /** Every route has a client before anybody sees it; under the lock. */
@@ -304,8 +292,8 @@ public final class Router implements Routes {
     }
 
     /**
-     * There is a replica of {@code shard} here from now on that may serve; on the shard's loop. The shard may become known
-     * later.
+     * There is a replica of {@code shard} here from now on that may serve; on the shard's loop. The shard may become
+     * known later.
      */
     public void localAdded(int shard, ShardEndpoint endpoint) {
         ShardClient client;
@@ -331,8 +319,8 @@ public final class Router implements Routes {
     }
 
     /**
-     * Lets the shards forget what they remember for retries of this node, which is closing. Blocks until they have, for some
-     * milliseconds, or until {@code nanos} are over.
+     * Lets the shards forget what they remember for retries of this node, which is closing. Blocks until they have, for
+     * some milliseconds, or until {@code nanos} are over.
      */
     public void leaveSessions(long nanos) {
         RouteTable routes = table;
@@ -419,8 +407,8 @@ public final class Router implements Routes {
     }
 
     /**
-     * Runs {@code start} if all members understand what came after the first released version. In a new cluster, and after a
-     * start, it takes a moment until that is known; later, who asks for it too early is refused at once.
+     * Runs {@code start} if all members understand what came after the first released version. In a new cluster, and
+     * after a start, it takes a moment until that is known; later, who asks for it too early is refused at once.
      */
     void whenUpdated(long deadlineNanos, Completion<?> completion, Runnable start) {
         if (updated) {
@@ -441,8 +429,8 @@ public final class Router implements Routes {
     }
 
     /**
-     * Writes to a group whatever it owns, such as one that was added by {@link #addShard}. Any thread; the completion is
-     * called on a loop. However much the application has under way, this is not refused: it may be what helps.
+     * Writes to a group whatever it owns, such as one that was added by {@link #addShard}. Any thread; the completion
+     * is called on a loop. However much the application has under way, this is not refused: it may be what helps.
      */
     public void writeTo(int group, Command command, long deadlineNanos, Completion<CommandResult> completion) {
         submit(

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the operations that other nodes forward to this one, and hands on commands of nodes that do not reach the leader
- * themselves: a network may be broken between two nodes only.
+ * Answers the operations that other nodes forward to this one, and hands on commands of nodes that do not reach the
+ * leader themselves: a network may be broken between two nodes only.
  */
 final class RouterServer {
 

@@ -14,6 +14,8 @@ interface Routes {
     /** Another node says so. */
     void learn(List<Owner> owners);
 
-    /** A shard has said that it does not own {@code slot}, which the table says it does; for a query about several, -1. */
+    /**
+     * A shard has said that it does not own {@code slot}, which the table says it does; for a query about several, -1.
+     */
     void isStale(int slot);
 }

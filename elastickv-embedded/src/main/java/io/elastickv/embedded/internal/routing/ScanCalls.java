@@ -213,9 +213,9 @@ final class ScanCalls {
     }
 
     /**
-     * Clears the shards that own the slots that are left, then those that own what is left of them: a shard that was divided
-     * after its owner was looked up clears only its part, and says which. One that has got slots of another one meanwhile
-     * may clear them twice.
+     * Clears the shards that own the slots that are left, then those that own what is left of them: a shard that was
+     * divided after its owner was looked up clears only its part, and says which. One that has got slots of another one
+     * meanwhile may clear them twice.
      */
     private static void clear(
             Requests requests, BitSet left, boolean begun, long deadlineNanos, Completion<@Nullable Void> completion) {

@@ -5,14 +5,14 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The session of this node at one shard: its id, the commands in it whose results have not arrived, in the order of their
- * sequence numbers, and those that wait for a place. A command that has gone on to another shard with its number stays in
- * it until it has ended there. One that was certainly not applied gives its place back, and gets another number when it is
- * tried again. Owned by the shard's client.
+ * The session of this node at one shard: its id, the commands in it whose results have not arrived, in the order of
+ * their sequence numbers, and those that wait for a place. A command that has gone on to another shard with its number
+ * stays in it until it has ended there. One that was certainly not applied gives its place back, and gets another
+ * number when it is tried again. Owned by the shard's client.
  *
- * <p>What a session may have under way is a span of numbers. One command whose outcome stays unknown for long would hold up
- * all that come a span later; so another session takes over when few are left in a full one, which ends with the last of
- * them.
+ * <p>What a session may have under way is a span of numbers. One command whose outcome stays unknown for long would
+ * hold up all that come a span later; so another session takes over when few are left in a full one, which ends with
+ * the last of them.
  */
 final class SessionWindow {
 

@@ -60,7 +60,10 @@ final class ShardCalls {
         };
     }
 
-    /** Takes results of the one type that is expected; of all others there is only the one that {@link #unexpected} tells. */
+    /**
+     * Takes results of the one type that is expected; of all others there is only the one that {@link #unexpected}
+     * tells.
+     */
     static <S, R extends S> Completion<S> expecting(Class<R> type, Completion<R> completion) {
         return new Completion<>() {
             @Override

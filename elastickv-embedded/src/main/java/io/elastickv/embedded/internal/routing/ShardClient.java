@@ -17,13 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's way to one shard: tries operations there until they have an answer. Lives on one loop, the one of the local
- * replica if there is one, so that a command for a local leader costs a single thread hand-over.
+ * This node's way to one shard: tries operations there until they have an answer. Lives on one loop, the one of the
+ * local replica if there is one, so that a command for a local leader costs a single thread hand-over.
  *
- * <p>When the slot of an operation has become another shard's, the operation goes on there (ADR 0014). A command that may
- * have been applied keeps session and number: the new owner has a copy of what the old one remembers of the session, and
- * applies what neither knows. It stays in the session's window here until it has ended there, so that nothing acknowledges
- * it before. A command that was certainly not applied takes a new number there.
+ * <p>When the slot of an operation has become another shard's, the operation goes on there (ADR 0014). A command that
+ * may have been applied keeps session and number: the new owner has a copy of what the old one remembers of the
+ * session, and applies what neither knows. It stays in the session's window here until it has ended there, so that
+ * nothing acknowledges it before. A command that was certainly not applied takes a new number there.
  */
 final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
 
@@ -249,7 +249,9 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         }
     }
 
-    /** The shard owns nothing any more: what is under way goes on elsewhere, and so does what still comes; on the loop. */
+    /**
+     * The shard owns nothing any more: what is under way goes on elsewhere, and so does what still comes; on the loop.
+     */
     void retire() {
         retired = true;
         routesChanged();
@@ -342,7 +344,9 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         }
     }
 
-    /** Hands the result over; if there is no memory for what is made of it, says so, or the caller would wait for ever. */
+    /**
+     * Hands the result over; if there is no memory for what is made of it, says so, or the caller would wait for ever.
+     */
     private <T> void succeed(ShardOperation operation, Completion<T> completion, T result) {
         try {
             completion.success(result);
@@ -355,8 +359,8 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     /**
-     * The query met a key that has expired by the leader's clock but not yet by the log's. Its death is made an event of
-     * the log before anybody is told of it, so that no replica with a slower clock can show it alive afterwards.
+     * The query met a key that has expired by the leader's clock but not yet by the log's. Its death is made an event
+     * of the log before anybody is told of it, so that no replica with a slower clock can show it alive afterwards.
      */
     private void advanceTime(ShardOperation.Read read, long millis) {
         int asked = read.currentAttempt;
@@ -454,8 +458,8 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     /**
-     * Another one leads than was known. What is at the old one, which may be dead or cut off, goes to the new one soon instead
-     * of when the attempt's time is over; sessions make that harmless. Any thread.
+     * Another one leads than was known. What is at the old one, which may be dead or cut off, goes to the new one soon
+     * instead of when the attempt's time is over; sessions make that harmless. Any thread.
      */
     void leaderLearned() {
         loop.executeUnlessEnded(() -> underway.leaderChanged(route.leader()));

@@ -60,7 +60,10 @@ public final class ShardEndpoint {
         return group;
     }
 
-    /** These keys are relieved from now on, and no others: their writes are admitted by a token bucket each. On the loop. */
+    /**
+     * These keys are relieved from now on, and no others: their writes are admitted by a token bucket each. On the
+     * loop.
+     */
     public void relieve(Collection<Bytes> keys) {
         relief.relieve(keys, group.loop().nowNanos());
     }

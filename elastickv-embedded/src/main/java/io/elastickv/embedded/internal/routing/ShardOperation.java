@@ -8,8 +8,8 @@ import io.elastickv.embedded.internal.command.QueryResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation under way: owned by the client of the shard that it is at, on that client's loop. When its slot has become
- * another shard's it goes to that one's client, with all that is known of it.
+ * An operation under way: owned by the client of the shard that it is at, on that client's loop. When its slot has
+ * become another shard's it goes to that one's client, with all that is known of it.
  */
 abstract class ShardOperation {
 
@@ -107,8 +107,8 @@ abstract class ShardOperation {
         /** How old the answer may be: 0 for linearizable, {@link Long#MAX_VALUE} for whatever the replica has. */
         final long maxStalenessNanos;
         /**
-         * For a query about several slots, the table by which they were found to be in one shard: the query is not moved, its
-         * asker divides it anew by a newer table. Null for all other queries.
+         * For a query about several slots, the table by which they were found to be in one shard: the query is not
+         * moved, its asker divides it anew by a newer table. Null for all other queries.
          */
         final @Nullable RouteTable dividedBy;
 

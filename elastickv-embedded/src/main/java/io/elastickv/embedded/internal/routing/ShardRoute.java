@@ -8,8 +8,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard as the router knows it: what it owns, which nodes have a replica and who leads it, as far as known. There is one
- * for a shard as long as it owns anything. Thread-safe.
+ * A shard as the router knows it: what it owns, which nodes have a replica and who leads it, as far as known. There is
+ * one for a shard as long as it owns anything. Thread-safe.
  */
 public final class ShardRoute {
 
@@ -104,9 +104,9 @@ public final class ShardRoute {
     }
 
     /**
-     * Learns where the replicas are; {@code epoch} is one more than the version of the group's configuration, and news of an
-     * older one are ignored. What is known may be out of date at any time: a
-     * node that has no replica any more says so.
+     * Learns where the replicas are; {@code epoch} is one more than the version of the group's configuration, and news
+     * of an older one are ignored. What is known may be out of date at any time: a node that has no replica any more
+     * says so.
      *
      * @return whether anything changed
      */

@@ -8,9 +8,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes that a call on many keys comes to, one for each slot. No more of them are under way at once than half of what the
- * node admits, the others begin as these end: a call must not be refused in part for what it has under way itself. Thread-safe
- * once it is started.
+ * The writes that a call on many keys comes to, one for each slot. No more of them are under way at once than half of
+ * what the node admits, the others begin as these end: a call must not be refused in part for what it has under way
+ * itself. Thread-safe once it is started.
  */
 final class SlotWrites {
 

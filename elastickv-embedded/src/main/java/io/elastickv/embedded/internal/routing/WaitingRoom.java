@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Operations that came before the cluster had formed: they start when it has, if their time is not up before. Thread-safe. */
+/**
+ * Operations that came before the cluster had formed: they start when it has, if their time is not up before.
+ * Thread-safe.
+ */
 final class WaitingRoom {
 
     private static final Duration RETRY_AFTER = Duration.ofMillis(100);

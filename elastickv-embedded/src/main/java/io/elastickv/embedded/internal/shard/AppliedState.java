@@ -5,8 +5,8 @@ import io.elastickv.embedded.internal.storage.ShardStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a shard has and remembers, for as long as it owns the same slots: a change of them makes another one, and an installed
- * state replaces it as a whole. Changed by the apply thread, read by any.
+ * All that a shard has and remembers, for as long as it owns the same slots: a change of them makes another one, and an
+ * installed state replaces it as a whole. Changed by the apply thread, read by any.
  */
 final class AppliedState {
 

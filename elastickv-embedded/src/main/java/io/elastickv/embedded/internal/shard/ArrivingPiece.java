@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has come so far of slots that have too much for one entry of the log: kept as it came until the last part is there, so that
- * nobody sees a half of it. Immutable.
+ * What has come so far of slots that have too much for one entry of the log: kept as it came until the last part is
+ * there, so that nobody sees a half of it. Immutable.
  *
  * @param parts from the first one on, all of one attempt
  */
@@ -17,14 +17,13 @@ record ArrivingPiece(List<AbsorbPart> parts) {
 
     static final ArrivingPiece NOTHING = new ArrivingPiece(List.of());
 
-    /** Copies the list. */
     ArrivingPiece {
         parts = List.copyOf(parts);
     }
 
     /**
-     * With another part; as it is if it has that already. The first part of another attempt takes the place of what is left of the one
-     * before. Null if it is not the next one.
+     * With another part; as it is if it has that already. The first part of another attempt takes the place of what is
+     * left of the one before. Null if it is not the next one.
      */
     @Nullable
     ArrivingPiece with(AbsorbPart part) {

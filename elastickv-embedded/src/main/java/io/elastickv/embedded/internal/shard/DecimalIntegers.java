@@ -2,7 +2,10 @@ package io.elastickv.embedded.internal.shard;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-/** The decimal text of 64-bit integers, strictly as Redis accepts it: no plus sign, no leading zeros, no spaces, no "-0". */
+/**
+ * The decimal text of 64-bit integers, strictly as Redis accepts it: no plus sign, no leading zeros, no spaces, no
+ * "-0".
+ */
 final class DecimalIntegers {
 
     static final int MAX_LENGTH = 20;

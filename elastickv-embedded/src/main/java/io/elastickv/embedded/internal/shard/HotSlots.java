@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The slots of a shard that are hot, each with the keys that stand out in it. Immutable but for what the sketches count. */
+/**
+ * The slots of a shard that are hot, each with the keys that stand out in it. Immutable but for what the sketches
+ * count.
+ */
 final class HotSlots {
 
     /** More are not worth looking into: what stands out stands out in one or two. */

@@ -6,14 +6,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica has to do: exact counts of reads and writes by slot, of bytes, and how long applying takes. Each second
- * {@link #roll} makes exponentially weighted means of them. Keys are only counted in slots that are hot.
+ * What a replica has to do: exact counts of reads and writes by slot, of bytes, and how long applying takes. Each
+ * second {@link #roll} makes exponentially weighted means of them. Keys are only counted in slots that are hot.
  *
- * <p>Counting costs a few nanoseconds and waits for nobody, see {@link SlotCounters}. A reading is made from the counts by
- * whoever asks for it, and does not disturb those who count.
+ * <p>Counting costs a few nanoseconds and waits for nobody, see {@link SlotCounters}. A reading is made from the counts
+ * by whoever asks for it, and does not disturb those who count.
  *
- * <p>Only one in seven commands is timed, since reading the clock twice costs more than all the rest; seven is coprime to
- * the periods that workloads have.
+ * <p>Only one in seven commands is timed, since reading the clock twice costs more than all the rest; seven is coprime
+ * to the periods that workloads have.
  */
 public final class LoadMeter {
 
@@ -26,9 +26,9 @@ public final class LoadMeter {
 
     private static final int TIMED_ONE_IN = 7;
     /**
-     * What a command takes at most, and for each of its bytes, some times what is measured. One that took longer was interrupted:
-     * on a busy machine that happens for milliseconds, beside which all that was applied would not count, and shards would be
-     * moved because of it.
+     * What a command takes at most, and for each of its bytes, some times what is measured. One that took longer was
+     * interrupted: on a busy machine that happens for milliseconds, beside which all that was applied would not count,
+     * and shards would be moved because of it.
      */
     private static final long MOST_NANOS = 10_000;
 
@@ -145,8 +145,8 @@ public final class LoadMeter {
     // ---- reading
 
     /**
-     * Ends a window, if it is long enough, and reads the meter. The first window only says from where on to count: what was
-     * applied before it came from the log or from a checkpoint. Any thread; takes microseconds.
+     * Ends a window, if it is long enough, and reads the meter. The first window only says from where on to count: what
+     * was applied before it came from the log or from a checkpoint. Any thread; takes microseconds.
      *
      * @param nowNanos the monotonic time
      * @param leads whether this replica leads, so that the writes are its business
@@ -256,8 +256,8 @@ public final class LoadMeter {
     // ---- splits and merges
 
     /**
-     * The slots from {@code firstSlot} on become another shard: takes them out of this meter, with what is known of them. On
-     * the thread that applies.
+     * The slots from {@code firstSlot} on become another shard: takes them out of this meter, with what is known of
+     * them. On the thread that applies.
      *
      * @return the meter of the other shard; it goes on as if it had always been there
      */
@@ -280,8 +280,8 @@ public final class LoadMeter {
     }
 
     /**
-     * The meter's slots are these from now on; what it knows of those among them that were its slots before remains. On the
-     * thread that applies.
+     * The meter's slots are these from now on; what it knows of those among them that were its slots before remains. On
+     * the thread that applies.
      */
     public synchronized void cover(int firstSlot, int lastSlot) {
         SlotCounters present = counters;
@@ -305,9 +305,9 @@ public final class LoadMeter {
     }
 
     /**
-     * Slots came from another shard that has, or had, a replica on this node: takes over what its meter knows of them, so that
-     * they do not look idle at first. Those of them that this meter does not cover are left out. Any thread; not at the same
-     * time in both directions.
+     * Slots came from another shard that has, or had, a replica on this node: takes over what its meter knows of them,
+     * so that they do not look idle at first. Those of them that this meter does not cover are left out. Any thread;
+     * not at the same time in both directions.
      */
     public void adopt(LoadMeter from, int firstSlot, int lastSlot) {
         MeterReading theirs = from.lastReading();

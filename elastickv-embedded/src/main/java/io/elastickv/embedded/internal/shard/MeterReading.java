@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.shard;
 import java.util.List;
 
 /**
- * What a {@link LoadMeter} says: means over about three seconds, unless something else is said. The arrays are whoever's it
- * was made for.
+ * What a {@link LoadMeter} says: means over about three seconds, unless something else is said. The arrays are
+ * whoever's it was made for.
  *
  * @param readsPerSecond reads that this replica served
  * @param writesPerSecond writes that were applied
@@ -13,8 +13,8 @@ import java.util.List;
  * @param readBytesPerSecond bytes of keys and values that were read
  * @param writeBytesPerSecond bytes of commands that were applied
  * @param applyNanosPerSecond how long applying took, in nanoseconds per second
- * @param slots the slots with any load, ascending; none for the one window in which a slot has come to carry more than half of
- *     the load and its keys have yet to be counted
+ * @param slots the slots with any load, ascending; none for the one window in which a slot has come to carry more than
+ *     half of the load and its keys have yet to be counted
  * @param slotReads reads per second of each of them
  * @param slotWrites writes per second of each of them
  * @param hotKeys the keys that stand out in hot slots

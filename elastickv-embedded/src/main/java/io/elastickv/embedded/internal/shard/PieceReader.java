@@ -23,8 +23,8 @@ final class PieceReader {
     private static final int ANEW = 0;
 
     /**
-     * What is taken in is put into a store while all shards of the loop wait: for some 0.3 s with so many entries, off heap. Their
-     * sizes hardly matter.
+     * What is taken in is put into a store while all shards of the loop wait: for some 0.3 s with so many entries, off
+     * heap. Their sizes hardly matter.
      */
     private static final int MAX_ENTRIES = 150_000;
 
@@ -41,7 +41,8 @@ final class PieceReader {
      * How far slots from {@code first} on fit into so many bytes, and into what is taken in at once.
      *
      * @param last the last slot to look at
-     * @return the last slot that fits; {@code first} if it alone fits into {@code mostBytes}, and {@code first - 1} otherwise
+     * @return the last slot that fits; {@code first} if it alone fits into {@code mostBytes}, and {@code first - 1}
+     *     otherwise
      */
     static int measure(ShardStore store, int first, int last, long bytes, long mostBytes) {
         long[] sum = {0};

@@ -168,7 +168,9 @@ final class QueryExecutor {
         return bytes;
     }
 
-    /** Adds what is alive, null otherwise; returns the time that the log needs for that to be so, or {@link #NO_TIME}. */
+    /**
+     * Adds what is alive, null otherwise; returns the time that the log needs for that to be so, or {@link #NO_TIME}.
+     */
     private static long add(
             @Nullable StoredValue value, long logTimeMillis, long readTimeMillis, List<@Nullable StoredValue> values) {
         if (value == null || Timed.isExpired(value.expiresAtMillis(), logTimeMillis)) {

@@ -3,29 +3,30 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.embedded.internal.command.Command;
 
 /**
- * How much a shard remembers for retries. Part of the state machine: equal on all replicas of a shard at all times. A log begins
- * with {@link #FIRST}; others come into force by a {@link Command.LimitSessions} in it.
+ * How much a shard remembers for retries. Part of the state machine: equal on all replicas of a shard at all times. A
+ * log begins with {@link #FIRST}; others come into force by a {@link Command.LimitSessions} in it.
  *
  * @param maxSessions beyond, the one used longest ago is closed
  * @param idleMillis a session not used for so long, by the log's time, is closed
  * @param maxResultsPerSession the span of sequences kept; beyond, the oldest results are forgotten
- * @param maxPayloadBytes of all sessions together: what results carry of previous values; beyond, the oldest such results
- *     are forgotten, one at least is kept
- * @param maxHeapBytes of all sessions together: what they take on the heap, without such values; beyond, the results of the
- *     sessions used longest ago are forgotten. 0 for no such limit, and then values count without what surrounds them
+ * @param maxPayloadBytes of all sessions together: what results carry of previous values; beyond, the oldest such
+ *     results are forgotten, one at least is kept
+ * @param maxHeapBytes of all sessions together: what they take on the heap, without such values; beyond, the results of
+ *     the sessions used longest ago are forgotten. 0 for no such limit, and then values count without what surrounds
+ *     them
  */
 public record SessionLimits(
         int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes) {
 
     /**
-     * Those of the first version, which a log has until it says otherwise: 10,000 sessions, one hour, 262,144 results (over half
-     * a minute of a busy node), 64 MiB of values.
+     * Those of the first version, which a log has until it says otherwise: 10,000 sessions, one hour, 262,144 results
+     * (over half a minute of a busy node), 64 MiB of values.
      */
     public static final SessionLimits FIRST = new SessionLimits(10_000, 3_600_000, 1 << 18, 64L << 20);
 
     /**
-     * Those that leaders put into force: a node has a dozen shards, and may have a heap of 256 MB. 8 MiB are some 200,000 results,
-     * those under way of a dozen nodes as busy as they can be.
+     * Those that leaders put into force: a node has a dozen shards, and may have a heap of 256 MB. 8 MiB are some
+     * 200,000 results, those under way of a dozen nodes as busy as they can be.
      */
     public static final SessionLimits DEFAULTS = new SessionLimits(10_000, 3_600_000, 1 << 18, 8L << 20, 8L << 20);
 

@@ -99,8 +99,8 @@ final class SessionResults {
     }
 
     /**
-     * About what it takes on the heap, without the values that results carry: a function of what is remembered alone, whatever
-     * became of it before.
+     * About what it takes on the heap, without the values that results carry: a function of what is remembered alone,
+     * whatever became of it before.
      */
     long heapBytes() {
         return SESSION_BYTES + SEQUENCE_BYTES * (last - floor + 1) + (long) RESULT_BYTES * count;

@@ -13,8 +13,9 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of a {@link SessionTable} with their results, in the order of their last use, and how much they take. What
- * {@link #capture} returns may be read by another thread, because from then on a session is copied before it changes.
+ * The sessions of a {@link SessionTable} with their results, in the order of their last use, and how much they take.
+ * What {@link #capture} returns may be read by another thread, because from then on a session is copied before it
+ * changes.
  */
 final class SessionStore {
 
@@ -35,7 +36,9 @@ final class SessionStore {
         }
     }
 
-    /** In place of a session's id: all that were closed; the last use is that of the one used last. No session has it. */
+    /**
+     * In place of a session's id: all that were closed; the last use is that of the one used last. No session has it.
+     */
     static final long CLOSED = 0;
 
     /**
@@ -102,7 +105,10 @@ final class SessionStore {
         heapBytes += session.results.heapBytes();
     }
 
-    /** Notes a use, by the log's time. Not backwards: the log that it was used in before may have been ahead of this one. */
+    /**
+     * Notes a use, by the log's time. Not backwards: the log that it was used in before may have been ahead of this
+     * one.
+     */
     void used(Session session, long millis) {
         SessionResults results = writable(session);
         results.lastUseMillis = Math.max(results.lastUseMillis, millis);
@@ -120,7 +126,10 @@ final class SessionStore {
         heapBytes += results.heapBytes();
     }
 
-    /** Puts {@code instead} in the place of the eldest results with values, until these have {@code maxBytes} or are one. */
+    /**
+     * Puts {@code instead} in the place of the eldest results with values, until these have {@code maxBytes} or are
+     * one.
+     */
     void replaceValues(long maxBytes, CommandResult instead) {
         while (values.bytes() > maxBytes && values.size() > 1) {
             ValueResults.Value eldest = values.removeEldest();
@@ -207,8 +216,8 @@ final class SessionStore {
     }
 
     /**
-     * One of its own with the same. Takes as long as {@link #capture}, and some ten nanoseconds for each result that carries
-     * values.
+     * One of its own with the same. Takes as long as {@link #capture}, and some ten nanoseconds for each result that
+     * carries values.
      */
     SessionStore copy() {
         List<Captured> all = capture();

@@ -15,11 +15,12 @@ import org.jspecify.annotations.Nullable;
  * Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), section 6.3; here with many outstanding commands
  * per session, in any order, as RIFL has them (C. Lee et al., SOSP 2015).
  *
- * <p>A command whose slot has become this shard's may come with a session that another shard opened, and that is not known
- * here because the slot came before. It is taken in with its first command (ADR 0014), unless it may be one that was closed,
- * here or where slots came from: then the command may have been applied.
+ * <p>A command whose slot has become this shard's may come with a session that another shard opened, and that is not
+ * known here because the slot came before. It is taken in with its first command (ADR 0014), unless it may be one that
+ * was closed, here or where slots came from: then the command may have been applied.
  *
- * <p>Everything it forgets, it forgets at a place in the log that is the same on every replica. For the apply thread only.
+ * <p>Everything it forgets, it forgets at a place in the log that is the same on every replica. For the apply thread
+ * only.
  */
 final class SessionTable {
 
@@ -139,8 +140,9 @@ final class SessionTable {
     }
 
     /**
-     * Forgets results if all sessions together take too much: those of the sessions used longest ago, which most likely nobody uses
-     * any more, and of {@code present}, whose turn it is, the older half. The sessions stay, so that nothing is applied again.
+     * Forgets results if all sessions together take too much: those of the sessions used longest ago, which most likely
+     * nobody uses any more, and of {@code present}, whose turn it is, the older half. The sessions stay, so that
+     * nothing is applied again.
      */
     private void makeRoom(@Nullable Session present) {
         if (!limits.countHeap() || sessions.heapBytes() <= limits.maxHeapBytes()) {
@@ -181,8 +183,8 @@ final class SessionTable {
     }
 
     /**
-     * A table of its own that remembers the same. Takes as long as {@link #capture}, and some ten nanoseconds for each result
-     * that carries values.
+     * A table of its own that remembers the same. Takes as long as {@link #capture}, and some ten nanoseconds for each
+     * result that carries values.
      */
     SessionTable copy() {
         return new SessionTable(limits, limitedByLog, sessions.copy());
@@ -202,9 +204,9 @@ final class SessionTable {
 
     /**
      * Adds what another shard remembers. Of a session that both know each has results that the other has not, and never
-     * another result of the same command: only the owner of its slot decided it. One that only one of them knows the other
-     * may have closed, with results in it. If it closes sessions that are not idle, this one is closed as well: a retry would
-     * be applied again.
+     * another result of the same command: only the owner of its slot decided it. One that only one of them knows the
+     * other may have closed, with results in it. If it closes sessions that are not idle, this one is closed as well: a
+     * retry would be applied again.
      *
      * @param nowMillis the log's time, not before that of the other shard
      */

@@ -19,12 +19,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions in a checkpoint: a file of its own, written anew each time. Contents, all numbers varints: in version 2 first
- * whether the log has set limits (0 or 1) and these (see {@link SessionLimits}), and the number of parts of what is being taken in
- * with each part's length and bytes (see {@link ArrivingPiece}), of which version 1 has neither; then for each
- * session, the one used longest ago first: id (0 for all that were closed, of which only the last use counts), time of the last
- * use, floor, last sequence minus floor plus one, number of results; for each result: sequence minus floor, its number among the
- * results that carry values (0 for those that carry none), length, the result as {@link ResultCodec} encodes it.
+ * The sessions in a checkpoint: a file of its own, written anew each time. Contents, all numbers varints: in version 2
+ * first whether the log has set limits (0 or 1) and these (see {@link SessionLimits}), and the number of parts of what
+ * is being taken in with each part's length and bytes (see {@link ArrivingPiece}), of which version 1 has neither; then
+ * for each session, the one used longest ago first: id (0 for all that were closed, of which only the last use counts),
+ * time of the last use, floor, last sequence minus floor plus one, number of results; for each result: sequence minus
+ * floor, its number among the results that carry values (0 for those that carry none), length, the result as
+ * {@link ResultCodec} encodes it.
  */
 final class SessionsPart implements CheckpointSource.Part {
 
@@ -65,7 +66,10 @@ final class SessionsPart implements CheckpointSource.Part {
         this.sessions = sessions;
     }
 
-    /** See {@link io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest#sessionsVersion}: what the contents need. */
+    /**
+     * See {@link io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest#sessionsVersion}: what the
+     * contents need.
+     */
     int version() {
         return version;
     }

@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * What a shard's log does: {@link #apply} is a deterministic function of the entries before and the entry. One thread
  * applies; any number query beside it.
  *
- * <p>Time is the log's time: the largest of all times that envelopes carried so far. It alone decides at apply whether a
- * key has expired; an expired key is absent for every command.
+ * <p>Time is the log's time: the largest of all times that envelopes carried so far. It alone decides at apply whether
+ * a key has expired; an expired key is absent for every command.
  */
 public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
@@ -96,7 +96,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         return new ShardStateMachine(shardId, epoch, owned, store, SessionLimits.FIRST);
     }
 
-    /** Who takes what splits take away; before the first entry is applied. What is split off has the same host at first. */
+    /**
+     * Who takes what splits take away; before the first entry is applied. What is split off has the same host at first.
+     */
     public void onSplit(SplitHost host) {
         ownership.onSplit(host);
     }
@@ -196,8 +198,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Finds the entries that splits left to be moved, of this shard and of what was split off. Until that is done none are moved,
-     * which costs memory. Any thread that may take its time: it takes about a microsecond for each.
+     * Finds the entries that splits left to be moved, of this shard and of what was split off. Until that is done none
+     * are moved, which costs memory. Any thread that may take its time: it takes about a microsecond for each.
      */
     public void findEntriesToMove() {
         state.store.findEntriesToMove();
@@ -224,8 +226,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Shards that were split off and whose state can only be had from this shard's log. While there are any, no checkpoint
-     * of this shard may count that has their splits in it, and this replica's data must not be deleted. Any thread.
+     * Shards that were split off and whose state can only be had from this shard's log. While there are any, no
+     * checkpoint of this shard may count that has their splits in it, and this replica's data must not be deleted. Any
+     * thread.
      */
     public Set<Integer> unsafeChildren() {
         return ownership.unsafeChildren();
@@ -275,8 +278,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Takes a loaded state in place of the present one, on the apply thread. A query sees one or the other. The old one is
-     * freed on a thread of its own, once its readers have left; a capture of it fails.
+     * Takes a loaded state in place of the present one, on the apply thread. A query sees one or the other. The old one
+     * is freed on a thread of its own, once its readers have left; a capture of it fails.
      *
      * @throws IllegalArgumentException if it is not ahead of what is applied
      */
@@ -312,7 +315,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         state = next;
     }
 
-    /** Frees a store that is in no state any more on a thread of its own, once its readers have left; a capture of it fails. */
+    /**
+     * Frees a store that is in no state any more on a thread of its own, once its readers have left; a capture of it
+     * fails.
+     */
     void discard(ShardStore store, String why) {
         discard(store, why, this::inBackground);
     }
@@ -350,8 +356,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Whether there is reason for a {@link Command.LimitSessions}: other limits are in force, or sessions are idle and nobody writes.
-     * On the apply thread.
+     * Whether there is reason for a {@link Command.LimitSessions}: other limits are in force, or sessions are idle and
+     * nobody writes. On the apply thread.
      */
     public boolean wantsLimits(SessionLimits limits, long nowMillis) {
         SessionTable sessions = state.sessions;
@@ -389,8 +395,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      *
      * @param upTo the last slot to look at
      * @param mostBytes of a slot that does not fit
-     * @return the last slot that fits, the one before the first if it alone has more than {@code mostBytes}; -1 if nothing is
-     *     owned
+     * @return the last slot that fits, the one before the first if it alone has more than {@code mostBytes}; -1 if
+     *     nothing is owned
      */
     public int measure(int upTo, long bytes, long mostBytes) {
         return read(present -> present.owned.isEmpty()
@@ -423,8 +429,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Answers a read that need not be linearizable. As {@link #query}, but a key that is expired at {@code clockMillis} is
-     * simply absent.
+     * Answers a read that need not be linearizable. As {@link #query}, but a key that is expired at {@code clockMillis}
+     * is simply absent.
      *
      * @param clockMillis the clock of whoever answers
      */
@@ -479,7 +485,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         return state.store;
     }
 
-    /** Frees the store; readers still inside get a moment, later ones an exception. Not beside {@link #apply}. Idempotent. */
+    /**
+     * Frees the store; readers still inside get a moment, later ones an exception. Not beside {@link #apply}.
+     * Idempotent.
+     */
     @Override
     public void close() {
         state.close();

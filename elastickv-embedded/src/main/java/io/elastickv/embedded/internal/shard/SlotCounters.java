@@ -6,12 +6,13 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts of what is done to each of some slots; they only grow. The thread that applies counts in arrays of its own without
- * a locked instruction; other threads have a few arrays between them, chosen by thread, so that two that read the same slot
- * seldom meet in a cache line. An array for others is made when one first needs it, which for most shards is never.
+ * Counts of what is done to each of some slots; they only grow. The thread that applies counts in arrays of its own
+ * without a locked instruction; other threads have a few arrays between them, chosen by thread, so that two that read
+ * the same slot seldom meet in a cache line. An array for others is made when one first needs it, which for most shards
+ * is never.
  *
- * <p>A split takes thousands of counts along while callers wait, most likely in code that was never compiled: so they are
- * copied as blocks.
+ * <p>A split takes thousands of counts along while callers wait, most likely in code that was never compiled: so they
+ * are copied as blocks.
  */
 final class SlotCounters {
 
@@ -109,8 +110,8 @@ final class SlotCounters {
     }
 
     /**
-     * Counters for other slots, which go on from these where they are the same. What others count meanwhile is lost: it is a
-     * microsecond. On the thread that applies.
+     * Counters for other slots, which go on from these where they are the same. What others count meanwhile is lost: it
+     * is a microsecond. On the thread that applies.
      *
      * @param withBytes whether they go on from these with the bytes too, which are not known by slot
      */

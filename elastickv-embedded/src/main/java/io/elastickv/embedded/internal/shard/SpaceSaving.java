@@ -7,13 +7,14 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The most frequent keys of a stream: Space-Saving (Metwally, Agrawal, El Abbadi, "Efficient Computation of Frequent and
- * Top-k Elements in Data Streams", ICDT 2005). It has a fixed number of counters; a key without one takes over the smallest
- * and inherits its count as its possible error, so a key's true count lies between {@code count - error} and {@code count}.
+ * The most frequent keys of a stream: Space-Saving (Metwally, Agrawal, El Abbadi, "Efficient Computation of Frequent
+ * and Top-k Elements in Data Streams", ICDT 2005). It has a fixed number of counters; a key without one takes over the
+ * smallest and inherits its count as its possible error, so a key's true count lies between {@code count - error} and
+ * {@code count}.
  *
  * <p>Counts fade, so that what is frequent now counts: all by the same factor, which keeps the bounds. A fast stream is
- * sampled. {@link #offer} is for any thread and never waits: who meets another one inside goes without being counted, which
- * is one more sample left out.
+ * sampled. {@link #offer} is for any thread and never waits: who meets another one inside goes without being counted,
+ * which is one more sample left out.
  */
 final class SpaceSaving {
 

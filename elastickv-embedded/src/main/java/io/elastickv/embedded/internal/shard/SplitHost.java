@@ -17,16 +17,18 @@ public interface SplitHost {
     };
 
     /**
-     * Takes over the state of a shard that was split off. Called on the thread that applies the parent's log, within the
-     * apply of the split's entry, be it live or in a replay; must not block. An exception is fatal for the parent's replica.
+     * Takes over the state of a shard that was split off. Called on the thread that applies the parent's log, within
+     * the apply of the split's entry, be it live or in a replay; must not block. An exception is fatal for the parent's
+     * replica.
      *
      * <p>The child's {@link ShardStateMachine#appliedIndex} is the index of the split in the parent's log: its own log
-     * begins behind that, with the term {@link #FIRST_TERM}. So versions and session ids go on growing where the parent's
-     * were. From the return of this call on, the child may be applied to by another thread that learns of it in an orderly
-     * way; it is the host's, which closes it.
+     * begins behind that, with the term {@link #FIRST_TERM}. So versions and session ids go on growing where the
+     * parent's were. From the return of this call on, the child may be applied to by another thread that learns of it
+     * in an orderly way; it is the host's, which closes it.
      *
-     * <p>Once the child's state is safe without the parent's log - its first checkpoint is durable, or there is no replica of
-     * it here, or not any more - the host says so to {@code parent} with {@link ShardStateMachine#childIsSafe}.
+     * <p>Once the child's state is safe without the parent's log - its first checkpoint is durable, or there is no
+     * replica of it here, or not any more - the host says so to {@code parent} with
+     * {@link ShardStateMachine#childIsSafe}.
      *
      * @param parent has the left part only from now on
      * @param split what the log says: the new shard's id, epoch and members
@@ -35,7 +37,8 @@ public interface SplitHost {
     void split(ShardStateMachine parent, Command.SplitShard split, ShardStateMachine child);
 
     /**
-     * The shard gave slots away, or took some in. On the thread that applies, in a replay too; must neither block nor throw.
+     * The shard gave slots away, or took some in. On the thread that applies, in a replay too; must neither block nor
+     * throw.
      */
     default void ownerChanged(ShardStateMachine shard) {}
 

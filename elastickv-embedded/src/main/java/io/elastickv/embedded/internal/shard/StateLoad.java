@@ -66,7 +66,8 @@ public final class StateLoad implements AutoCloseable {
     /**
      * Loads one of them, from 0 on, each once.
      *
-     * @throws io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException if it is damaged; the load is to be closed then
+     * @throws io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException if it is damaged; the load
+     *     is to be closed then
      */
     public void loadFile(int file) throws IOException {
         CheckpointFile described = manifest.files().get(file);

@@ -7,8 +7,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The captures that are going on in a store's buckets: one of the store itself, and those of other stores, in the midst of
- * which buckets passed to this one. For the apply thread.
+ * The captures that are going on in a store's buckets: one of the store itself, and those of other stores, in the midst
+ * of which buckets passed to this one. For the apply thread.
  */
 final class ActiveCaptures {
 

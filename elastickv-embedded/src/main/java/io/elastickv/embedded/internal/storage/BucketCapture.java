@@ -22,15 +22,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bucket as it was when a capture began. Before the apply thread changes a key for the first time, it puts what the key
- * had then, or that it was absent, into a side map. The background pass walks over the bucket and writes the entries whose
- * keys are not in the side map, then what is in there.
+ * A bucket as it was when a capture began. Before the apply thread changes a key for the first time, it puts what the
+ * key had then, or that it was absent, into a side map. The background pass walks over the bucket and writes the
+ * entries whose keys are not in the side map, then what is in there.
  *
- * <p>Why that is right: the pass looks into the side map after it has read an entry. If the entry was changed, the change
- * came after the key went into the side map, so the pass finds it there. A key that the pass does not find has not been
- * changed yet: what was read is what it had. A key changed only after the pass has written it is written twice, equally.
- * A key that was there at first and that the walk misses was changed before the walk ended, so it is in the side map by
- * then; therefore nothing need be saved any more from then on.
+ * <p>Why that is right: the pass looks into the side map after it has read an entry. If the entry was changed, the
+ * change came after the key went into the side map, so the pass finds it there. A key that the pass does not find has
+ * not been changed yet: what was read is what it had. A key changed only after the pass has written it is written
+ * twice, equally. A key that was there at first and that the walk misses was changed before the walk ended, so it is in
+ * the side map by then; therefore nothing need be saved any more from then on.
  */
 final class BucketCapture implements CheckpointSource.Part {
 

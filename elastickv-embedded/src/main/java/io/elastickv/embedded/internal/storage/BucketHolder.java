@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bucket with what is known of it: when its entries expire, so that looking for expired ones costs nothing when none is
- * due; how many they are and when they were changed last; and who wants to see what it had before a change.
+ * A bucket with what is known of it: when its entries expire, so that looking for expired ones costs nothing when none
+ * is due; how many they are and when they were changed last; and who wants to see what it had before a change.
  */
 final class BucketHolder {
 
@@ -129,8 +129,7 @@ final class BucketHolder {
     /** Adds keys that are expired at {@code nowMillis}, until there are {@code limit}; one caller at a time. */
     void collectExpired(long nowMillis, int limit, List<byte[]> into) {
         // Writers lower it while the pass runs; what the pass sees is merged afterwards, collected ones included,
-        // because
-        // nobody promises that they will be deleted.
+        // because nobody promises that they will be deleted.
         earliestExpiryMillis.set(Long.MAX_VALUE);
         long[] earliest = {Long.MAX_VALUE};
         try {

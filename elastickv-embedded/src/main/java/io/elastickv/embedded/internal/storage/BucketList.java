@@ -20,11 +20,11 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The buckets of a store, each for consecutive slots and made on their first write; and how they pass to another list when
- * the store is divided or takes slots over.
+ * The buckets of a store, each for consecutive slots and made on their first write; and how they pass to another list
+ * when the store is divided or takes slots over.
  *
- * <p>One thread changes the list, the store's apply thread; any number look up buckets beside it, inside of the {@link #gate}.
- * Before the list has a store, while a checkpoint is loaded, any number may make buckets.
+ * <p>One thread changes the list, the store's apply thread; any number look up buckets beside it, inside of the
+ * {@link #gate}. Before the list has a store, while a checkpoint is loaded, any number may make buckets.
  */
 final class BucketList implements AutoCloseable {
 
@@ -41,7 +41,9 @@ final class BucketList implements AutoCloseable {
     private volatile int lastSlot;
 
     private final int bucketShift;
-    /** No AtomicReferenceArray, which would be one more object on the way of every operation. Used by {@link #BUCKET}. */
+    /**
+     * No AtomicReferenceArray, which would be one more object on the way of every operation. Used by {@link #BUCKET}.
+     */
     private final @Nullable BucketHolder[] buckets;
 
     private boolean closed;
@@ -219,8 +221,8 @@ final class BucketList implements AutoCloseable {
     }
 
     /**
-     * Hands the slots from {@code slot} on to a new list: whole buckets pass by reference, and of the one in which {@code slot}
-     * lies, if it does not begin with it, both lists get a part (see {@link DividedBucket}).
+     * Hands the slots from {@code slot} on to a new list: whole buckets pass by reference, and of the one in which
+     * {@code slot} lies, if it does not begin with it, both lists get a part (see {@link DividedBucket}).
      *
      * @param slot not the first, nor beyond the last
      * @param index of the log's entry that wants it

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.storage;
 
 /**
- * How many bytes of changed entries a capture may hold. A capture that needed more fails, and lets the next one have twice as
- * much, up to a limit: if more is written than the pass over the state keeps up with, it would otherwise fail for ever, and the
- * log grow. Thread-safe.
+ * How many bytes of changed entries a capture may hold. A capture that needed more fails, and lets the next one have
+ * twice as much, up to a limit: if more is written than the pass over the state keeps up with, it would otherwise fail
+ * for ever, and the log grow. Thread-safe.
  */
 public final class CaptureBound {
 

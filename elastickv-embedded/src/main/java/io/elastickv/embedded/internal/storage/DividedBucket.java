@@ -21,12 +21,14 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One part of a bucket that was divided. The bucket itself is frozen then and shared by both parts, which makes the division
- * a matter of microseconds. Each part has a bucket of its own on top of it, for what is changed since; and its writer moves
- * the rest there, some entries at a time, once {@link DividedKeys} has found them. Then the frozen one is let go.
+ * One part of a bucket that was divided. The bucket itself is frozen then and shared by both parts, which makes the
+ * division a matter of microseconds. Each part has a bucket of its own on top of it, for what is changed since; and its
+ * writer moves the rest there, some entries at a time, once {@link DividedKeys} has found them. Then the frozen one is
+ * let go.
  *
- * <p>A key that was changed since the division is in {@code shadowed}: what it has is on top. Any other key has what it has
- * in the frozen bucket, whether or not that was moved already. So moving an entry changes nothing that a reader could see.
+ * <p>A key that was changed since the division is in {@code shadowed}: what it has is on top. Any other key has what it
+ * has in the frozen bucket, whether or not that was moved already. So moving an entry changes nothing that a reader
+ * could see.
  */
 final class DividedBucket implements Bucket {
 
@@ -65,8 +67,8 @@ final class DividedBucket implements Bucket {
      * @param frozen the whole; this is one of its owners
      * @param slots of the part
      * @param expectedEntries about how many it will have
-     * @param assumedExpiring how many entries of the whole are taken to have an expiry time; the holder of the part begins
-     *     with as many, and is corrected when all is moved
+     * @param assumedExpiring how many entries of the whole are taken to have an expiry time; the holder of the part
+     *     begins with as many, and is corrected when all is moved
      */
     DividedBucket(
             FrozenBucket frozen,
@@ -87,7 +89,8 @@ final class DividedBucket implements Bucket {
     // ---- moving
 
     /**
-     * Moves up to {@code count} entries, less if they are large, and none that were not {@linkplain #found found}. For the writer.
+     * Moves up to {@code count} entries, less if they are large, and none that were not {@linkplain #found found}. For
+     * the writer.
      *
      * @return whether nothing is left to be moved
      */
@@ -110,8 +113,8 @@ final class DividedBucket implements Bucket {
     }
 
     /**
-     * Lets go of what is below, after all was moved and while nobody captures. A reader can then miss a large value that it
-     * found below, so it must notice that its slot was written to. For the writer.
+     * Lets go of what is below, after all was moved and while nobody captures. A reader can then miss a large value
+     * that it found below, so it must notice that its slot was written to. For the writer.
      *
      * @param holder of this bucket; has the bucket on top instead from now on
      */

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Finds the keys of a bucket that was divided, for both parts at once. Going through a piece of the storage takes milliseconds,
- * and the writers of the parts serve callers; as nothing changes the bucket any more, another thread can do it. Thread-safe.
+ * Finds the keys of a bucket that was divided, for both parts at once. Going through a piece of the storage takes
+ * milliseconds, and the writers of the parts serve callers; as nothing changes the bucket any more, another thread can
+ * do it. Thread-safe.
  */
 final class DividedKeys {
 

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * The move of the entries of divided buckets into buckets of their own, some at a time (see {@link DividedBucket}). For the
- * apply thread.
+ * The move of the entries of divided buckets into buckets of their own, some at a time (see {@link DividedBucket}). For
+ * the apply thread.
  */
 final class EntryMigration {
 

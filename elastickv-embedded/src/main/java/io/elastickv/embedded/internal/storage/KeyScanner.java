@@ -174,7 +174,10 @@ final class KeyScanner {
         return found;
     }
 
-    /** A slot at random, weighted by its keys, and a key of it; if all of those are expired, any key of its bucket or the next. */
+    /**
+     * A slot at random, weighted by its keys, and a key of it; if all of those are expired, any key of its bucket or
+     * the next.
+     */
     private byte @Nullable [] pickKey(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         long size = buckets.keys.all();

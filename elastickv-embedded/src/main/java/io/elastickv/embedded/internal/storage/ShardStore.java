@@ -117,11 +117,11 @@ public final class ShardStore implements AutoCloseable {
     /**
      * Hands the slots from {@code slot} on to a new store, with their entries, in microseconds: whole buckets pass by
      * reference, and of the one in which {@code slot} lies, if it does not begin with it, both stores get a part (see
-     * {@link DividedBucket}). A capture of this store, and of what passed to it in the midst of others, goes on as if nothing
-     * had happened. A reader of these slots gets a {@link SlotMovedException}, also one that is in the middle.
+     * {@link DividedBucket}). A capture of this store, and of what passed to it in the midst of others, goes on as if
+     * nothing had happened. A reader of these slots gets a {@link SlotMovedException}, also one that is in the middle.
      *
-     * <p>Between {@link #beginCommand} and the end of that command. The new store may have another apply thread, once what
-     * this one did is visible to it.
+     * <p>Between {@link #beginCommand} and the end of that command. The new store may have another apply thread, once
+     * what this one did is visible to it.
      *
      * @param slot not the first of this store, nor beyond its last
      */
@@ -136,8 +136,8 @@ public final class ShardStore implements AutoCloseable {
     }
 
     /**
-     * Hands everything to a new store that has room for the slots up to {@code newLast} too; this one is of no use any more. As
-     * {@link #split}, but for the same apply thread.
+     * Hands everything to a new store that has room for the slots up to {@code newLast} too; this one is of no use any
+     * more. As {@link #split}, but for the same apply thread.
      */
     public ShardStore widen(int newLast) {
         stamps.moveAway(buckets.firstSlot());
@@ -155,15 +155,16 @@ public final class ShardStore implements AutoCloseable {
     }
 
     /**
-     * Finds the entries that splits left to be moved, for both stores; none are moved before. Any thread that may take its time.
+     * Finds the entries that splits left to be moved, for both stores; none are moved before. Any thread that may take
+     * its time.
      */
     public void findEntriesToMove() {
         migration.findEntries();
     }
 
     /**
-     * Goes on with what splits left to be done, of which each command does a piece too. For the apply thread, when it has
-     * nothing better to do.
+     * Goes on with what splits left to be done, of which each command does a piece too. For the apply thread, when it
+     * has nothing better to do.
      *
      * @param entries at most so many are moved, each of which takes a microsecond or two
      * @return whether there are more to be moved

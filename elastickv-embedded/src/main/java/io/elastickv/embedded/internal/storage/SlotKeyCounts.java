@@ -6,8 +6,9 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How many keys each of some slots has, and all together. One thread writes, any number read beside it. A split hands over
- * thousands of counts while callers wait, most likely in code that was never compiled: so they are moved as a block.
+ * How many keys each of some slots has, and all together. One thread writes, any number read beside it. A split hands
+ * over thousands of counts while callers wait, most likely in code that was never compiled: so they are moved as a
+ * block.
  */
 final class SlotKeyCounts {
 
@@ -53,7 +54,9 @@ final class SlotKeyCounts {
         all.setRelease(0);
     }
 
-    /** While the keys are loaded: one more. Each slot is for one thread at a time; {@link #loaded} follows in the end. */
+    /**
+     * While the keys are loaded: one more. Each slot is for one thread at a time; {@link #loaded} follows in the end.
+     */
     void load(int slot) {
         set(slot, counts[slot - firstSlot] + 1);
     }
@@ -76,7 +79,10 @@ final class SlotKeyCounts {
         return sum;
     }
 
-    /** Moves the counts of the slots from {@code first} to {@code last} to {@code to}, which nobody reads yet. For the writer. */
+    /**
+     * Moves the counts of the slots from {@code first} to {@code last} to {@code to}, which nobody reads yet. For the
+     * writer.
+     */
     void moveTo(SlotKeyCounts to, int first, int last) {
         System.arraycopy(counts, first - firstSlot, to.counts, first - to.firstSlot, last - first + 1);
         Arrays.fill(counts, first - firstSlot, last - firstSlot + 1, 0);

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * they see each command's effects on a slot together, and the writer does not wait for them. A reader that was
  * disturbed too often asks the writer to pause before its next command.
  *
- * <p>Source: H.-J. Boehm, "Can seqlocks get along with programming language memory models?" (MSPC 2012), for the fences.
+ * <p>Source: H.-J. Boehm, "Can seqlocks get along with programming language memory models?" (MSPC 2012), for the
+ * fences.
  */
 final class SlotStamps {
 
@@ -60,9 +61,9 @@ final class SlotStamps {
     }
 
     /**
-     * For the writer, before it hands the slots from {@code from} on to another store: whoever reads one of them, or has not
-     * finished, gets a {@link SlotMovedException}. The stamps stay as they are, as there may be thousands and callers wait:
-     * a reader looks at the border beside its stamp.
+     * For the writer, before it hands the slots from {@code from} on to another store: whoever reads one of them, or
+     * has not finished, gets a {@link SlotMovedException}. The stamps stay as they are, as there may be thousands and
+     * callers wait: a reader looks at the border beside its stamp.
      */
     void moveAway(int from) {
         movedFrom = from;

@@ -11,8 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of a store as they were when the capture began. What the store changes meanwhile is held in memory, up to a
- * bound; beyond it the capture fails. Of buckets that the store hands over to another meanwhile, the other store holds it.
+ * The entries of a store as they were when the capture began. What the store changes meanwhile is held in memory, up to
+ * a bound; beyond it the capture fails. Of buckets that the store hands over to another meanwhile, the other store
+ * holds it.
  *
  * <p>What the apply threads have to free is kept by a {@link CaptureKeeper} each.
  */

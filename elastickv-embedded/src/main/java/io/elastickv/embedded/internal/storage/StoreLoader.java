@@ -7,7 +7,9 @@ import io.elastickv.embedded.internal.storage.engine.Bucket;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Fills a new store from the files of a checkpoint. Different files may be read by different threads at the same time. */
+/**
+ * Fills a new store from the files of a checkpoint. Different files may be read by different threads at the same time.
+ */
 public final class StoreLoader implements AutoCloseable {
 
     private final BucketList buckets;

@@ -14,8 +14,8 @@ import java.util.Objects;
  * @param storageless a member that keeps no data, such as a client
  * @param incarnation larger at every start of the node of this name
  * @param timeouts how patient the network is
- * @param maxOutboxBytesPerPeer how much may wait for one peer before more of it is dropped: of small messages, and again of
- *     large ones, of which one may always wait
+ * @param maxOutboxBytesPerPeer how much may wait for one peer before more of it is dropped: of small messages, and
+ *     again of large ones, of which one may always wait
  * @param maxMessageBytes the largest payload, sent or received
  * @param linkFilter what may pass: for tests
  */

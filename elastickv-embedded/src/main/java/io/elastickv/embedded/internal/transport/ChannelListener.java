@@ -6,8 +6,8 @@ import java.util.Set;
 /**
  * What a node hears from its network.
  *
- * <p>Called on transport threads and event loops: a method must not block and must be quick, it holds up everything else that comes from
- * the same peer. What it throws is counted and logged, and stops nothing.
+ * <p>Called on transport threads and event loops: a method must not block and must be quick, it holds up everything
+ * else that comes from the same peer. What it throws is counted and logged, and stops nothing.
  */
 public interface ChannelListener {
     /**

@@ -88,8 +88,7 @@ final class ChannelStack {
         nakack.useMcastXmit(false).setXmitInterval(500).logDiscardMessages(false);
         UNICAST3 unicast = new UNICAST3();
         // What a member that left has not acknowledged would be sent again for minutes, each time with a warning that
-        // its
-        // address is not known any more: end that before the address is forgotten.
+        // its address is not known any more: end that before the address is forgotten.
         unicast.setXmitInterval(500).setConnCloseTimeout(timeouts.heartbeatTimeoutMillis());
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(4 << 20);
         GMS gms = new GMS()
@@ -125,9 +124,10 @@ final class ChannelStack {
     }
 
     /**
-     * A channel with the settings above and no others. The stock one overwrites those of its protocols, once they are made, with
-     * the system properties and environment variables {@code jgroups.bind_addr}, {@code jgroups.external_addr}, {@code
-     * jgroups.tcpping.initial_hosts} and the like: in an application server they are meant for another user of JGroups.
+     * A channel with the settings above and no others. The stock one overwrites those of its protocols, once they are
+     * made, with the system properties and environment variables {@code jgroups.bind_addr},
+     * {@code jgroups.external_addr}, {@code jgroups.tcpping.initial_hosts} and the like: in an application server they
+     * are meant for another user of JGroups.
      */
     private static final class OwnChannel extends JChannel {
         OwnChannel(Protocol... protocols) throws Exception {
@@ -142,8 +142,9 @@ final class ChannelStack {
     }
 
     /**
-     * TCPPING that may be told of seeds later, allows an ephemeral port, and ends the first search when there is nobody left to
-     * wait for: the stock one takes the whole timeout unless it finds a coordinator, so every first start would.
+     * TCPPING that may be told of seeds later, allows an ephemeral port, and ends the first search when there is nobody
+     * left to wait for: the stock one takes the whole timeout unless it finds a coordinator, so every first start
+     * would.
      */
     static final class Seeds extends TCPPING {
         private static final long LOOK_MILLIS = 5;
@@ -199,7 +200,10 @@ final class ChannelStack {
             }
         }
 
-        /** Whoever is known by hearsay could not answer: tells the coordinator, who will be asked next, where this node is. */
+        /**
+         * Whoever is known by hearsay could not answer: tells the coordinator, who will be asked next, where this node
+         * is.
+         */
         @Override
         protected void handleDiscoveryResponse(PingData data, Address sender) {
             super.handleDiscoveryResponse(data, sender);

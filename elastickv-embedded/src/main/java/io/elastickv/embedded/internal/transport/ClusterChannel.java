@@ -12,12 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The network of one node: one JGroups channel, and over its connections the frames that carry group messages and calls.
+ * The network of one node: one JGroups channel, and over its connections the frames that carry group messages and
+ * calls.
  *
- * <p>Membership and views are JGroups'. What the groups say to one another does not pass through
- * JGroups' protocols: consensus tolerates loss, so it needs no second layer of sequence numbers and retransmission, and
- * all that waits for one peer, of whatever group, leaves in one frame (docs/adr/0010). Frames need no common view: a peer is
- * reachable as soon as its process is.
+ * <p>Membership and views are JGroups'. What the groups say to one another does not pass through JGroups' protocols:
+ * consensus tolerates loss, so it needs no second layer of sequence numbers and retransmission, and all that waits for
+ * one peer, of whatever group, leaves in one frame (docs/adr/0010). Frames need no common view: a peer is reachable as
+ * soon as its process is.
  *
  * <p>Thread-safe. No method blocks except {@link #start} and {@link #close}.
  */
@@ -141,9 +142,9 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Puts a message into the outbox of a peer; it leaves with the next {@link #flush} of this thread, or earlier. Dropped,
-     * and counted, if the peer is not known or not connected, or if its outbox is full. The message must never change: a
-     * large one is encoded when it is sent.
+     * Puts a message into the outbox of a peer; it leaves with the next {@link #flush} of this thread, or earlier.
+     * Dropped, and counted, if the peer is not known or not connected, or if its outbox is full. The message must never
+     * change: a large one is encoded when it is sent.
      *
      * @throws IllegalArgumentException if it is larger than the channel takes
      */
@@ -171,16 +172,16 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Calls and answers made by this thread wait for its next {@link #flush} from now on, so that they leave together. For
-     * event loops, which flush at the end of each iteration. (The transport's own threads flush after each frame.)
+     * Calls and answers made by this thread wait for its next {@link #flush} from now on, so that they leave together.
+     * For event loops, which flush at the end of each iteration. (The transport's own threads flush after each frame.)
      */
     public void batchSendsOfThisThread() {
         sends.batch();
     }
 
     /**
-     * Lets an event loop read and write connections to the peers itself: {@link WireLoop#runBy} is to be called once the loop
-     * exists.
+     * Lets an event loop read and write connections to the peers itself: {@link WireLoop#runBy} is to be called once
+     * the loop exists.
      */
     public WireLoop addLoop() {
         return new WireLoop(receiver, wires);
@@ -229,8 +230,8 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Tells the channel where a node is found, such as from the catalog. It is connected to and pinged from now on, or from when
-     * its host name is resolved.
+     * Tells the channel where a node is found, such as from the catalog. It is connected to and pinged from now on, or
+     * from when its host name is resolved.
      */
     public void learnPeer(String name, PeerAddress address) {
         if (name.equals(config.nodeName())) {

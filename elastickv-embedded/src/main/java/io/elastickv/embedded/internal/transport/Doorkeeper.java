@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The socket that a node listens on. JGroups' acceptor thread reads the first bytes of each connection, in which a peer says who
- * it is, before it takes the next one; so whoever connects and says nothing, such as a port scan or the health check of a load
- * balancer, would keep everybody else out for a second. Here that thread only accepts, and each connection introduces
- * itself on a thread of its own.
+ * The socket that a node listens on. JGroups' acceptor thread reads the first bytes of each connection, in which a peer
+ * says who it is, before it takes the next one; so whoever connects and says nothing, such as a port scan or the health
+ * check of a load balancer, would keep everybody else out for a second. Here that thread only accepts, and each
+ * connection introduces itself on a thread of its own.
  *
  * <p>A peer does that at once. When too many have not, the one that has been silent for longest is closed.
  */
@@ -44,7 +44,8 @@ final class Doorkeeper extends ServerSocket {
     /**
      * Not bound yet.
      *
-     * @param introduction finds out who is there and takes the connection, or closes it; may block until the socket is closed
+     * @param introduction finds out who is there and takes the connection, or closes it; may block until the socket is
+     *     closed
      * @param maxSilent how many may be finding that out at the same time
      */
     Doorkeeper(Consumer<Socket> introduction, TransportThreads threads, int maxSilent) throws IOException {

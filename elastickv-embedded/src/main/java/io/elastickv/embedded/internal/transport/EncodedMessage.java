@@ -5,10 +5,10 @@ import java.nio.ByteBuffer;
 /**
  * Bytes that know their length and write themselves straight into a frame.
  *
- * <p>Both methods are called on the thread that hands the message over, before that call returns: the message may
- * refer to state of the caller and may be reused afterwards. Only a large message to a group is written later, by the thread
- * that sends it: what it refers to must never change. {@link #writeTo} may run under the lock of one outbox: it must only
- * copy bytes.
+ * <p>Both methods are called on the thread that hands the message over, before that call returns: the message may refer
+ * to state of the caller and may be reused afterwards. Only a large message to a group is written later, by the thread
+ * that sends it: what it refers to must never change. {@link #writeTo} may run under the lock of one outbox: it must
+ * only copy bytes.
  */
 public interface EncodedMessage {
     /** The exact number of bytes that {@link #writeTo} writes. */

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes what the transport receives: finds out who sent a frame, whether it is meant for this life of this node, and gives its
- * items to whom they are for. Runs on the reader threads of JGroups' connections and on the event loops; nothing that it calls throws through it.
+ * Takes what the transport receives: finds out who sent a frame, whether it is meant for this life of this node, and
+ * gives its items to whom they are for. Runs on the reader threads of JGroups' connections and on the event loops;
+ * nothing that it calls throws through it.
  */
 final class FrameReceiver implements NodeTcp.Listener {
     private static final Logger log = LoggerFactory.getLogger(FrameReceiver.class);

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  * (5.5.7 is 0x2947; 0xE1A5 would be a release 28). A response names the incarnation of the caller, so an answer meant
  * for an earlier life of a node never ends a call of the present one.
  *
- * <p>The destination is the {@link #token} of the node that the sender believes to be at the other end, or 0 if it does not
- * know. A host and port may change hands (a restart, another node on the same port, a load balancer in between); what was meant for
- * another node is not for this one.
+ * <p>The destination is the {@link #token} of the node that the sender believes to be at the other end, or 0 if it does
+ * not know. A host and port may change hands (a restart, another node on the same port, a load balancer in between);
+ * what was meant for another node is not for this one.
  */
 final class Frames {
     static final short MAGIC = (short) 0xE1A5;

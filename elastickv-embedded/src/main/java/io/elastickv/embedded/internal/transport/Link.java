@@ -20,12 +20,13 @@ import org.slf4j.LoggerFactory;
 /**
  * One peer: its outbox, who empties it, the calls that wait for its answers, and what is known of it.
  *
- * <p>The frames of small items leave over the {@link Wire}, if there is one, by the event loop that owns it. All else, and
- * everything as long as there is no wire, is the sender thread's: only that thread uses JGroups' connection, so only it can block
- * on the peer. It sleeps while there is nothing to send; {@link #signal} wakes it, at most once per sleep.
+ * <p>The frames of small items leave over the {@link Wire}, if there is one, by the event loop that owns it. All else,
+ * and everything as long as there is no wire, is the sender thread's: only that thread uses JGroups' connection, so
+ * only it can block on the peer. It sleeps while there is nothing to send; {@link #signal} wakes it, at most once per
+ * sleep.
  *
- * <p>Frames have one sender at a time, as only that one knows what was not sent. The thread gives the role to a wire between
- * two frames, and has it back when the wire is closed.
+ * <p>Frames have one sender at a time, as only that one knows what was not sent. The thread gives the role to a wire
+ * between two frames, and has it back when the wire is closed.
  */
 final class Link {
     private static final Logger log = LoggerFactory.getLogger(Link.class);
@@ -95,8 +96,8 @@ final class Link {
     volatile boolean storageless;
 
     /**
-     * Another process has the name and is alive: this one is answered, so that it can be told what is wrong, but nothing is
-     * believed or sent by that name.
+     * Another process has the name and is alive: this one is answered, so that it can be told what is wrong, but
+     * nothing is believed or sent by that name.
      */
     volatile boolean namesake;
 
@@ -275,7 +276,10 @@ final class Link {
         }
     }
 
-    /** Ends the wire, if there is one, and waits until its loop has let go: only then does this thread know what was not sent. */
+    /**
+     * Ends the wire, if there is one, and waits until its loop has let go: only then does this thread know what was not
+     * sent.
+     */
     private boolean takeFramesBack(long patienceNanos) {
         Wire current = wire.get();
         if (current == null) {

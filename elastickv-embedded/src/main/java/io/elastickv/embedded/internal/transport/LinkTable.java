@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The peers of a node, by address and by name.
  *
- * <p>Addresses come first: seeds, and whoever sends a frame. A name belongs to the link over which its newest incarnation
- * was heard. Lookups take no lock; changes take this object's.
+ * <p>Addresses come first: seeds, and whoever sends a frame. A name belongs to the link over which its newest
+ * incarnation was heard. Lookups take no lock; changes take this object's.
  */
 final class LinkTable {
     private final ConcurrentHashMap<IpAddress, Link> byAddress = new ConcurrentHashMap<>();

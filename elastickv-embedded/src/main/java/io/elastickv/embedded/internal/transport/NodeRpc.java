@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A call is sent at most once: never again after a lost connection. Calls may overtake one another. Calls to the own
  * node work and take the same way, without the socket. Calls and answers share the frames of the group messages. They
- * leave at once, or with the thread's next {@link ClusterChannel#flush()} if it asked for that with {@link
- * ClusterChannel#batchSendsOfThisThread()}.
+ * leave at once, or with the thread's next {@link ClusterChannel#flush()} if it asked for that with
+ * {@link ClusterChannel#batchSendsOfThisThread()}.
  */
 public final class NodeRpc {
     private static final Logger log = LoggerFactory.getLogger(NodeRpc.class);
@@ -63,8 +63,8 @@ public final class NodeRpc {
     }
 
     /**
-     * Calls whoever listens at an address, before names are known. Ends with {@link RpcFailure#NOT_SENT} as long as its host
-     * name has not been resolved.
+     * Calls whoever listens at an address, before names are known. Ends with {@link RpcFailure#NOT_SENT} as long as its
+     * host name has not been resolved.
      */
     public void call(PeerAddress address, int method, EncodedMessage payload, long timeoutNanos, RpcCallback callback) {
         call(channel.linkTo(address), method, payload, timeoutNanos, callback);

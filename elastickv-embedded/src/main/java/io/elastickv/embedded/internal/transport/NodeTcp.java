@@ -29,9 +29,9 @@ import org.jgroups.util.Util;
  * <p>Receiving: a message that begins with our magic number is one of our frames and goes from the reader thread of its
  * connection straight to the listener; JGroups never sees it.
  *
- * <p>Sending: no thread of JGroups writes to a socket. Its messages go through the outbox of their peer as ours do, so a
- * peer that stopped reading holds up its own sender thread and nobody else. (Stock TCP sends a multicast to one member
- * after the other on the calling thread: one stopped member delays everyone's heartbeats.)
+ * <p>Sending: no thread of JGroups writes to a socket. Its messages go through the outbox of their peer as ours do, so
+ * a peer that stopped reading holds up its own sender thread and nobody else. (Stock TCP sends a multicast to one
+ * member after the other on the calling thread: one stopped member delays everyone's heartbeats.)
  */
 final class NodeTcp extends TCP {
     /** A JGroups message is fragmented at 60 KB; what claims to be far larger is none. */
@@ -205,9 +205,9 @@ final class NodeTcp extends TCP {
     }
 
     /**
-     * Keeps all connections. The stock method closes those to members that are not in the view, although traffic of ours
-     * does not depend on views; and it closes them with a last word, which blocks the thread that installs the view if
-     * the peer has stopped reading.
+     * Keeps all connections. The stock method closes those to members that are not in the view, although traffic of
+     * ours does not depend on views; and it closes them with a last word, which blocks the thread that installs the
+     * view if the peer has stopped reading.
      */
     @Override
     public void retainAll(Collection<Address> members) {}

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * sends leaves as one frame. Large items wait whole and leave in chunks, one chunk after each frame of small items, so
  * that they hold small ones up for one chunk at most. JGroups' own messages wait apart, as they are.
  *
- * <p>Small and large items are bounded apart, so that heartbeats find room while values wait. A large item may always wait
- * alone, whatever its size. Those of groups are written only when it is their turn: until then they cost no memory beside
- * that of the entries in them.
+ * <p>Small and large items are bounded apart, so that heartbeats find room while values wait. A large item may always
+ * wait alone, whatever its size. Those of groups are written only when it is their turn: until then they cost no memory
+ * beside that of the entries in them.
  *
  * <p>Each frame has a number; numbers grow in the order of sending. {@link PendingCalls.Call#frame} refers to them.
  */

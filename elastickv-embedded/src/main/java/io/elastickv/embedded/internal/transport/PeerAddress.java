@@ -78,8 +78,8 @@ public record PeerAddress(String host, int port) {
     }
 
     /**
-     * Whether both mean one place, as far as that can be said without a name service: the case of host names does not count, nor
-     * how an IPv6 address is shortened, and {@code localhost} is 127.0.0.1.
+     * Whether both mean one place, as far as that can be said without a name service: the case of host names does not
+     * count, nor how an IPv6 address is shortened, and {@code localhost} is 127.0.0.1.
      */
     public boolean isSameAs(PeerAddress other) {
         return canonical().equals(other.canonical());

@@ -8,9 +8,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The calls to one peer that wait for an answer. Thread-safe.
  *
- * <p>An id grows from call to call and is never used twice; a new id skips those whose slot is taken, so a lookup is one
- * array access. Deadlines are not kept in order: {@link #earliestDeadlineNanos} is a lower bound, and only when it is
- * reached are the calls walked through. Calls with similar timeouts thus cost one walk per timeout, and nothing each.
+ * <p>An id grows from call to call and is never used twice; a new id skips those whose slot is taken, so a lookup is
+ * one array access. Deadlines are not kept in order: {@link #earliestDeadlineNanos} is a lower bound, and only when it
+ * is reached are the calls walked through. Calls with similar timeouts thus cost one walk per timeout, and nothing
+ * each.
  */
 final class PendingCalls {
     private Call[] slots = new Call[64];

@@ -8,8 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns the INFO lines of a part of JGroups into DEBUG. "No members discovered: creating cluster as coordinator" reads like a split brain, but is about a view, which decides nothing here. JGroups' own way to
- * change its logs would reach all its other users in the JVM.
+ * Turns the INFO lines of a part of JGroups into DEBUG. "No members discovered: creating cluster as coordinator" reads
+ * like a split brain, but is about a view, which decides nothing here. JGroups' own way to change its logs would reach
+ * all its other users in the JVM.
  */
 final class QuietLog {
 

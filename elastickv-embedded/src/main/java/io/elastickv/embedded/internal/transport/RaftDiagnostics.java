@@ -85,7 +85,8 @@ public final class RaftDiagnostics implements AutoCloseable {
     }
 
     /**
-     * Answers probe on a TCP port of the loopback interface. The channel's own handler stays off: it uses multicast, and lets anybody call any method of any protocol.
+     * Answers probe on a TCP port of the loopback interface. The channel's own handler stays off: it uses multicast,
+     * and lets anybody call any method of any protocol.
      *
      * @throws IllegalStateException if the port cannot be used
      */

@@ -12,7 +12,10 @@ import javax.management.MBeanInfo;
 import javax.management.ReflectionException;
 import org.jgroups.jmx.ResourceDMBean;
 
-/** The attributes of a {@link ShardRaft} that have a meaning here. Read-only: the stock protocol's settings and operations would have no effect. Thread-safe. */
+/**
+ * The attributes of a {@link ShardRaft} that have a meaning here. Read-only: the stock protocol's settings and
+ * operations would have no effect. Thread-safe.
+ */
 final class RaftMBean implements DynamicMBean {
 
     private static final MBeanAttributeInfo[] ATTRIBUTES = {

@@ -6,7 +6,8 @@ import java.nio.ByteBuffer;
 @FunctionalInterface
 public interface RpcHandler {
     /**
-     * Called on a transport thread or an event loop; must not block. What it throws before answering is answered as a failure.
+     * Called on a transport thread or an event loop; must not block. What it throws before answering is answered as a
+     * failure.
      *
      * @param from the caller's node name; empty if another process has it, which is alive
      * @param payload read-only, position 0; valid only during the call

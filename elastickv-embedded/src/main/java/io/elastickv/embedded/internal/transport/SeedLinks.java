@@ -20,10 +20,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The seeds, and the nodes whose addresses are known from elsewhere: resolves their names and connects to them. A name may not be
- * known yet, or may be another machine's tomorrow, as where containers are started anew; so names are resolved again and again.
- * After the start that is done on a thread of its own: a name service may take seconds, and who waits for it ends no calls and
- * hears no news meanwhile.
+ * The seeds, and the nodes whose addresses are known from elsewhere: resolves their names and connects to them. A name
+ * may not be known yet, or may be another machine's tomorrow, as where containers are started anew; so names are
+ * resolved again and again. After the start that is done on a thread of its own: a name service may take seconds, and
+ * who waits for it ends no calls and hears no news meanwhile.
  */
 final class SeedLinks {
 
@@ -100,8 +100,8 @@ final class SeedLinks {
     }
 
     /**
-     * The IP address, as far as it is known; does not block. A host name that is not known is looked for from now on, and
-     * connected to as a seed is.
+     * The IP address, as far as it is known; does not block. A host name that is not known is looked for from now on,
+     * and connected to as a seed is.
      */
     @Nullable
     IpAddress find(PeerAddress address) {
@@ -215,7 +215,9 @@ final class SeedLinks {
         }
     }
 
-    /** Lets JGroups look for members there too; without that its views would not merge with those of a node that joined. */
+    /**
+     * Lets JGroups look for members there too; without that its views would not merge with those of a node that joined.
+     */
     private void addToDiscovery(IpAddress seed) {
         changeDiscovery(seeds -> !seeds.contains(seed) && seeds.add(seed));
     }

@@ -8,8 +8,8 @@ import org.jgroups.protocols.raft.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One moment of a replica as jgroups-raft's protocol, whose attributes JGroups reads for JMX and probe. It is in no protocol stack and is never started, so
- * the base class decides nothing (ADR 0011).
+ * One moment of a replica as jgroups-raft's protocol, whose attributes JGroups reads for JMX and probe. It is in no
+ * protocol stack and is never started, so the base class decides nothing (ADR 0011).
  */
 public final class ShardRaft extends RAFT {
 

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection to a peer that an event loop reads and writes itself: a frame takes no thread but the one that made it and the
- * one that it is for. Never blocks: what the peer does not take yet waits in the outbox.
+ * A connection to a peer that an event loop reads and writes itself: a frame takes no thread but the one that made it
+ * and the one that it is for. Never blocks: what the peer does not take yet waits in the outbox.
  *
  * <p>Carries {@code length(4) frame}, both ways. Large items and JGroups' messages go over JGroups' connection.
  *

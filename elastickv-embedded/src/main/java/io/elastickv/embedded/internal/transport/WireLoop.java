@@ -11,8 +11,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link Wire}s of one event loop. The loop waits here instead of sleeping, and takes what has come at the beginning of
- * each iteration.
+ * The {@link Wire}s of one event loop. The loop waits here instead of sleeping, and takes what has come at the
+ * beginning of each iteration.
  *
  * <p>For the loop's thread, except {@link #wakeup}.
  */

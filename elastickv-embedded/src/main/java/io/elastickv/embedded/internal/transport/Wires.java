@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes the {@link Wire}s of a node: one to each peer that is reachable, to the port where the peer listens anyway.
  *
- * <p>Of two nodes the one with the lower address connects. It greets with {@code greeting(4) version(1) its address}; the other
- * answers with the version, and frames may flow. A peer that knows no wires takes the greeting for that of a stranger and closes
- * the connection: then JGroups' connection goes on carrying everything.
+ * <p>Of two nodes the one with the lower address connects. It greets with {@code greeting(4) version(1) its address};
+ * the other answers with the version, and frames may flow. A peer that knows no wires takes the greeting for that of a
+ * stranger and closes the connection: then JGroups' connection goes on carrying everything.
  */
 final class Wires {
     private static final Logger log = LoggerFactory.getLogger(Wires.class);

@@ -3,6 +3,8 @@
  *
  * <p>Only this package imports {@code org.jgroups}. It knows nothing of the packages above it: payloads are bytes.
  * docs/adr/0010 and 0011 give the reasons for its shape.
+ *
+ * <p>Large because it is the wall around JGroups, whose types its classes pass to each other.
  */
 @NullMarked
 package io.elastickv.embedded.internal.transport;

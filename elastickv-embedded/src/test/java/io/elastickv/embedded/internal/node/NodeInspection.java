@@ -42,7 +42,10 @@ public final class NodeInspection {
 
     private NodeInspection() {}
 
-    /** Leaves the directory of a node that is not running as a crash does between the two steps of {@code LocalReplicas.goOnAlone}. */
+    /**
+     * Leaves the directory of a node that is not running as a crash does between the two steps of
+     * {@code LocalReplicas.goOnAlone}.
+     */
     public static void interruptGoingOnAlone(Path path, String name) {
         try (NodeDirectory directory = NodeDirectory.open(path, name)) {
             HeldReplicas held = Objects.requireNonNull(directory.replicas(Objects.requireNonNull(directory.layout())));
@@ -60,8 +63,8 @@ public final class NodeInspection {
     }
 
     /**
-     * What the node has and should not, or should have and has not; empty if all is as the catalog says. Replicas that lag are
-     * among it, and nodes that are on their way in or out.
+     * What the node has and should not, or should have and has not; empty if all is as the catalog says. Replicas that
+     * lag are among it, and nodes that are on their way in or out.
      *
      * @param directory of the node
      */

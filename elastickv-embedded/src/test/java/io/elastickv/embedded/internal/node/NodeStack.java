@@ -83,8 +83,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a simulated process has of a node's own parts where its replicas are made, split, merged, moved and removed: all but
- * the network, the threads and the routing of operations, which the {@link Host} stands for. One thread at a time.
+ * What a simulated process has of a node's own parts where its replicas are made, split, merged, moved and removed: all
+ * but the network, the threads and the routing of operations, which the {@link Host} stands for. One thread at a time.
  */
 public final class NodeStack {
 

@@ -96,7 +96,9 @@ final class SplitIT {
         }
     }
 
-    /** Most often before its first checkpoint, so that nothing here but its parent's log has the beginning of its state. */
+    /**
+     * Most often before its first checkpoint, so that nothing here but its parent's log has the beginning of its state.
+     */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void aReplicaThatFailsRightAfterTheSplitComesBackWithoutARestart(int count) {
@@ -126,7 +128,9 @@ final class SplitIT {
         }
     }
 
-    /** The others have let their logs go: it gets the parent's state of after the split, and never comes by the split. */
+    /**
+     * The others have let their logs go: it gets the parent's state of after the split, and never comes by the split.
+     */
     @Test
     void aMemberThatMissedTheSplitIsGivenTheNewShard() {
         try (LocalCluster cluster = LocalCluster.builder()
@@ -159,7 +163,9 @@ final class SplitIT {
         }
     }
 
-    /** Waits until the log of a shard begins after where it ends now: whoever fetched a state before may need it 30 s. */
+    /**
+     * Waits until the log of a shard begins after where it ends now: whoever fetched a state before may need it 30 s.
+     */
     private static void awaitCheckpointAfter(SplitLoad load, EmbeddedNode node, int shard) {
         long end = node.hosts().get(shard).group().status().lastIndex();
         Awaitility.await("the log of shard " + shard + " on " + node.name())

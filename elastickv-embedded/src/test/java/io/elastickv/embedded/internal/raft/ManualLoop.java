@@ -56,7 +56,10 @@ public final class ManualLoop implements AutoCloseable {
         }
     }
 
-    /** Runs the loop until another thread, such as the log's, has brought about {@code condition}; the clock stands still. */
+    /**
+     * Runs the loop until another thread, such as the log's, has brought about {@code condition}; the clock stands
+     * still.
+     */
     public void runUntil(BooleanSupplier condition) {
         await().pollInSameThread()
                 .pollDelay(Duration.ZERO)

@@ -20,7 +20,9 @@ import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The replica of n1 on a real log, among voters that the test plays: what it sends is kept, what they say is made up. */
+/**
+ * The replica of n1 on a real log, among voters that the test plays: what it sends is kept, what they say is made up.
+ */
 public final class ReplicaFixture implements AutoCloseable {
 
     static final int GROUP = 3;

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** What becomes of a replica's state as a whole: checkpoints, compaction, states of other replicas; and of its members. */
+/**
+ * What becomes of a replica's state as a whole: checkpoints, compaction, states of other replicas; and of its members.
+ */
 @Timeout(60)
 class ReplicaStateTest {
 

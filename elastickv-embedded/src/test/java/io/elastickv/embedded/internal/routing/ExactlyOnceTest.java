@@ -33,8 +33,9 @@ import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
 /**
- * A real state machine behind a network that loses, delays and refuses: whatever happens, no increment counts twice, one
- * that succeeded counts, and one that is said not to be applied never counts, not even by a message that arrives late.
+ * A real state machine behind a network that loses, delays and refuses: whatever happens, no increment counts twice,
+ * one that succeeded counts, and one that is said not to be applied never counts, not even by a message that arrives
+ * late.
  */
 @Timeout(120)
 class ExactlyOnceTest {

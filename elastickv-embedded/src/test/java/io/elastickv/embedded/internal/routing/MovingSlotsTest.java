@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
 /**
- * Increments of keys whose shards are split under them. Whatever happens, none counts twice, one that succeeded counts, one
- * that is said not to be applied never does. If nothing gets lost, none is even refused.
+ * Increments of keys whose shards are split under them. Whatever happens, none counts twice, one that succeeded counts,
+ * one that is said not to be applied never does. If nothing gets lost, none is even refused.
  */
 @Timeout(120)
 class MovingSlotsTest {

@@ -34,8 +34,8 @@ import java.util.function.BiConsumer;
 
 /**
  * Nodes without replicas that route to three nodes with them, in virtual time. The shards' state machines are the real
- * ones; their consensus is perfect: there is one of each, its commands have the order of their arrival. What the nodes know
- * of one another is late and partial; shards are split, and leaders change. Everything follows from the seed.
+ * ones; their consensus is perfect: there is one of each, its commands have the order of their arrival. What the nodes
+ * know of one another is late and partial; shards are split, and leaders change. Everything follows from the seed.
  */
 final class ShardWorld implements AutoCloseable {
 
@@ -51,7 +51,9 @@ final class ShardWorld implements AutoCloseable {
         int last;
         String leader;
         long term = 1;
-        /** What everybody knows who has applied its splits, and so does not say before that they own what they do not. */
+        /**
+         * What everybody knows who has applied its splits, and so does not say before that they own what they do not.
+         */
         final List<Claim> splits = new ArrayList<>();
         /** Nobody serves it before. */
         long readyNanos;

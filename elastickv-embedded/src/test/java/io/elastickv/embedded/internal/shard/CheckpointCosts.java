@@ -22,7 +22,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Prints what checkpoints cost: a main, not a test. Arguments: engine, keys, directory (a temporary one if there is none).
+ * Prints what checkpoints cost: a main, not a test. Arguments: engine, keys, directory (a temporary one if there is
+ * none).
  */
 final class CheckpointCosts {
 

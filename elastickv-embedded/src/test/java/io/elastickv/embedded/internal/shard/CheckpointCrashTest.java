@@ -19,8 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Power cuts, kills and errors at every single operation on files: afterwards there is a checkpoint, complete, and if the
- * newer one was promised, it is that. Nothing looks damaged.
+ * Power cuts, kills and errors at every single operation on files: afterwards there is a checkpoint, complete, and if
+ * the newer one was promised, it is that. Nothing looks damaged.
  */
 class CheckpointCrashTest {
 

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A random log is applied while checkpoints are written: what is loaded is the state at the index where the capture began,
- * exactly, and the rest of the log has the same results on top of it.
+ * A random log is applied while checkpoints are written: what is loaded is the state at the index where the capture
+ * began, exactly, and the rest of the log has the same results on top of it.
  */
 class CheckpointModelTest {
 

@@ -36,8 +36,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Shards that are split and merged again under writes, while other threads read and checkpoints are written. Two keys of each
- * slot hold numbers whose sum never changes, and a key's version never goes back, whichever shard has it.
+ * Shards that are split and merged again under writes, while other threads read and checkpoints are written. Two keys
+ * of each slot hold numbers whose sum never changes, and a key's version never goes back, whichever shard has it.
  */
 class MergeConcurrencyTest {
 

@@ -7,7 +7,10 @@ import io.elastickv.embedded.internal.command.StoredValue;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 
-/** What a shard remembers of clients that write a burst without waiting for each answer, and go: by the heap that it takes. */
+/**
+ * What a shard remembers of clients that write a burst without waiting for each answer, and go: by the heap that it
+ * takes.
+ */
 class SessionMemoryTest {
 
     /** 65,536 operations under way by default, over 8 shards. */

@@ -123,7 +123,10 @@ class SessionTest {
         }
     }
 
-    /** Before a merge one of two shards has applied a command and closed its session for want of room; the other has not. */
+    /**
+     * Before a merge one of two shards has applied a command and closed its session for want of room; the other has
+     * not.
+     */
     @Test
     void whatOneOfTwoShardsHasClosedIsNotOpenAfterTheyAreMerged() {
         SessionTable full = new SessionTable(new SessionLimits(1, 1_000, 100, 1_000));
@@ -219,7 +222,10 @@ class SessionTest {
         assertThat(table.begin(1, Long.MAX_VALUE, 1, 0)).isEqualTo(new Incremented(7));
     }
 
-    /** What clients leave behind that have gone gives way; who goes on with what was forgotten hears so, and applies nothing. */
+    /**
+     * What clients leave behind that have gone gives way; who goes on with what was forgotten hears so, and applies
+     * nothing.
+     */
     @Test
     void resultsOfSessionsUsedLongestAgoGiveWayToOthers() {
         SessionTable table = new SessionTable(new SessionLimits(10, 1_000, 1_000, 1_000, 20_000));

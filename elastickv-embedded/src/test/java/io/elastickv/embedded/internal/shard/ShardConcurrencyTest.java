@@ -194,7 +194,10 @@ class ShardConcurrencyTest {
         return ByteBuffer.wrap(value.value()).getLong() / 31;
     }
 
-    /** Keys that stay are in every scan, whatever happens to the others; maps grow, move entries and are cleared meanwhile. */
+    /**
+     * Keys that stay are in every scan, whatever happens to the others; maps grow, move entries and are cleared
+     * meanwhile.
+     */
     @ParameterizedTest
     @EnumSource(StorageEngine.class)
     void aScanReturnsEveryKeyThatStays(StorageEngine engine) throws Exception {

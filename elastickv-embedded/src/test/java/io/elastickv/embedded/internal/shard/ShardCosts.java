@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Prints what operations and entries cost: a main, not a test. Arguments: engine, keys, replicas of each shard, slots per
- * bucket, initial entries.
+ * Prints what operations and entries cost: a main, not a test. Arguments: engine, keys, replicas of each shard, slots
+ * per bucket, initial entries.
  */
 final class ShardCosts {
 

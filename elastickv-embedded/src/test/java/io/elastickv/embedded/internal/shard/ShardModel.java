@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What a shard should do, written as simply as possible: a sorted map from which the expired entries go first of all. */
+/**
+ * What a shard should do, written as simply as possible: a sorted map from which the expired entries go first of all.
+ */
 final class ShardModel {
 
     final TreeMap<String, StoredValue> entries = new TreeMap<>();

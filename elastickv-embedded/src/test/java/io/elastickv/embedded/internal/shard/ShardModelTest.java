@@ -24,7 +24,9 @@ import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.RepeatedTest;
 
-/** Machines of different storage and layout, and a trivial model, given the same random log: nobody can tell them apart. */
+/**
+ * Machines of different storage and layout, and a trivial model, given the same random log: nobody can tell them apart.
+ */
 class ShardModelTest {
 
     private static final int COMMANDS = 6_000;

@@ -44,9 +44,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Shards that split under load, each with a thread that writes and now and then takes a checkpoint, while others read and
- * scan. Two keys of each slot hold numbers whose sum never changes: a reader that sees another has seen half of a write, or
- * that of one side with that of another.
+ * Shards that split under load, each with a thread that writes and now and then takes a checkpoint, while others read
+ * and scan. Two keys of each slot hold numbers whose sum never changes: a reader that sees another has seen half of a
+ * write, or that of one side with that of another.
  */
 class SplitConcurrencyTest {
 

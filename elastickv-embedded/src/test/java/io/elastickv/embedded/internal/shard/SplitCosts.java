@@ -76,7 +76,8 @@ final class SplitCosts {
         double after = median(left, right[0], keys, index, 100_000);
         if (print) {
             System.out.printf(
-                    "  split %,d us; writes before: median %.1f us; the first 400,000 after: first %,d us, largest %,d us,"
+                    "  split %,d us; writes before: median %.1f us; the first 400,000 after: first %,d"
+                            + " us, largest %,d us,"
                             + " p99.9 %,d us, median %.1f us; moved after about %,d; later: median %.1f us%n",
                     nanos / 1_000,
                     before,

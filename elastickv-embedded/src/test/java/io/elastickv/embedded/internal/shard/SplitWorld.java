@@ -31,8 +31,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Shards that split at random, each with a random log, a model, and two replicas of different storage which must agree in
- * all that can be seen.
+ * Shards that split at random, each with a random log, a model, and two replicas of different storage which must agree
+ * in all that can be seen.
  */
 final class SplitWorld implements AutoCloseable {
 
@@ -538,7 +538,10 @@ final class SplitWorld implements AutoCloseable {
                 expiring.stream().distinct().sorted().toList());
     }
 
-    /** Replays the log of a shard behind what a replica has applied, and those of all shards that it splits off on the way. */
+    /**
+     * Replays the log of a shard behind what a replica has applied, and those of all shards that it splits off on the
+     * way.
+     */
     void replay(Replicas replicas, int shard) {
         ShardStateMachine machine = replicas.machines.get(shard);
         List<Integer> before = new ArrayList<>(replicas.machines.keySet());

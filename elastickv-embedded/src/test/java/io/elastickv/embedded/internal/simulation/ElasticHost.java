@@ -311,7 +311,9 @@ final class ElasticHost implements NodeStack.Host {
         }.attempt(null);
     }
 
-    /** A call of the catalog's group, with attempts at one node after another as long as nothing can have come of them. */
+    /**
+     * A call of the catalog's group, with attempts at one node after another as long as nothing can have come of them.
+     */
     private abstract class CatalogCall<T> {
 
         private final long deadlineNanos;

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Many seeds of {@link Simulation} in which shards split, merge and move while everything fails that can; driven by the
- * placement's driver on whichever node leads the catalog. {@code -Dsim.seed=N}, {@code -Dsim.faults}, {@code -Dsim.log},
- * {@code -Dsim.first=N} and {@code -Dsim.elastic.seeds=N} as for {@link WholeStackSimulationTest}.
+ * placement's driver on whichever node leads the catalog. {@code -Dsim.seed=N}, {@code -Dsim.faults},
+ * {@code -Dsim.log}, {@code -Dsim.first=N} and {@code -Dsim.elastic.seeds=N} as for {@link WholeStackSimulationTest}.
  */
 @Tag("simulation")
 @Tag("slow")
@@ -31,7 +31,9 @@ class ElasticSimulationTest {
         check("elastic", Seeds.run(FIRST, Long.getLong("sim.elastic.seeds", 60), 1, true));
     }
 
-    /** Other seeds each time it is given another {@code -Dsim.first}; by default those that the usual run leaves out. */
+    /**
+     * Other seeds each time it is given another {@code -Dsim.first}; by default those that the usual run leaves out.
+     */
     @Test
     @Tag("soak")
     void theClusterKeepsItsPromisesForLong() throws InterruptedException {

@@ -86,8 +86,10 @@ final class Figures {
                 "%,d seeds in %.1f s: %.1f seeds/s, %,.0f simulated seconds per second; %,d operations (%,d writes"
                         + " acknowledged, %,d unknown, %,d not applied, %,d reads), %,d events, %,d messages, %,d"
                         + " elections, %,d replicas stopped by a fault, %,d starts refused, %,d crashes within a write,"
-                        + " %,d checkpoints, %,d states installed, %,d logs compacted, %,d changes of members, %,d disks lost,"
-                        + " %,d sessions lost, %,d histories undecided; %,d shards split off, %,d operations followed their"
+                        + " %,d checkpoints, %,d states installed, %,d logs compacted, %,d changes of"
+                        + " members, %,d disks lost,"
+                        + " %,d sessions lost, %,d histories undecided; %,d shards split off, %,d"
+                        + " operations followed their"
                         + " slot, %,d requests, %s; 0 violations",
                 seeds,
                 wall,

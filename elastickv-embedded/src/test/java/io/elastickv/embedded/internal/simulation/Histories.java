@@ -69,8 +69,8 @@ final class Histories {
     }
 
     /**
-     * Increments by one return each number once, in an order that agrees with time, and so do reads; numbers that nobody
-     * was told belong to increments of unknown outcome.
+     * Increments by one return each number once, in an order that agrees with time, and so do reads; numbers that
+     * nobody was told belong to increments of unknown outcome.
      */
     private static @Nullable String checkCounter(List<Counted> operations) {
         List<Counted> told = new ArrayList<>();

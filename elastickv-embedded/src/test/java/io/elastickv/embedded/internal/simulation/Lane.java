@@ -21,8 +21,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread of a client: one call after another, each with attempts at one node after another until it is answered or given
- * up. All attempts of a command have its session and sequence.
+ * One thread of a client: one call after another, each with attempts at one node after another until it is answered or
+ * given up. All attempts of a command have its session and sequence.
  */
 final class Lane {
 
@@ -156,7 +156,10 @@ final class Lane {
         });
     }
 
-    /** The slot of the call may be another shard's now: what may have been applied keeps its session and number (ADR 0014). */
+    /**
+     * The slot of the call may be another shard's now: what may have been applied keeps its session and number (ADR
+     * 0014).
+     */
     private void goOnAt(int owner) {
         Session mine = session;
         if (owner != group && mine != null) {
@@ -170,7 +173,9 @@ final class Lane {
         group = owner;
     }
 
-    /** The shard that was asked does not own the slot; {@code claim} is what the node that was asked knows of who does. */
+    /**
+     * The shard that was asked does not own the slot; {@code claim} is what the node that was asked knows of who does.
+     */
     private void onMoved(Claim claim, Answer answer) {
         KnownOwners owners = Objects.requireNonNull(client.owners);
         owners.learn(List.of(claim));

@@ -68,7 +68,10 @@ class Mutation {
         throw failure;
     }
 
-    /** Whether a node that meets a fault is watched until it stops: not if a mutation is to be caught by what it leads to. */
+    /**
+     * Whether a node that meets a fault is watched until it stops: not if a mutation is to be caught by what it leads
+     * to.
+     */
     boolean watchesFailStop() {
         return true;
     }

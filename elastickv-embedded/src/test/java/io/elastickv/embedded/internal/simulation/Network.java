@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * Drops, delays, duplicates and reorders what is sent, and cuts links in one direction or both. Nodes have the numbers from
- * 0 on, clients those after them.
+ * Drops, delays, duplicates and reorders what is sent, and cuts links in one direction or both. Nodes have the numbers
+ * from 0 on, clients those after them.
  */
 final class Network {
 

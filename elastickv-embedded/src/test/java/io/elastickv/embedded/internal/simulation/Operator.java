@@ -18,9 +18,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whoever says which nodes shall have a replica of which group, and works towards it one change at a time: makes replicas,
- * has them added, promoted and removed, and clears away those that are no members any more. It sees the cluster from
- * outside, but what it asks of a group it asks of the leader and believes only what is committed.
+ * Whoever says which nodes shall have a replica of which group, and works towards it one change at a time: makes
+ * replicas, has them added, promoted and removed, and clears away those that are no members any more. It sees the
+ * cluster from outside, but what it asks of a group it asks of the leader and believes only what is committed.
  */
 final class Operator {
 

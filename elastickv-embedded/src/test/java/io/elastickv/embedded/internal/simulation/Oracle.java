@@ -10,8 +10,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees everything and forgets nothing: Raft's safety properties (Ongaro, figure 3.2) over all groups, checked at the event
- * that breaks them. It only takes note of a violation, because what is thrown within a loop would be caught there.
+ * Sees everything and forgets nothing: Raft's safety properties (Ongaro, figure 3.2) over all groups, checked at the
+ * event that breaks them. It only takes note of a violation, because what is thrown within a loop would be caught
+ * there.
  */
 final class Oracle {
 

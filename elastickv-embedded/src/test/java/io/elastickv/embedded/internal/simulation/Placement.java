@@ -111,8 +111,8 @@ final class Placement implements EventSink {
     // ---- waiting
 
     /**
-     * Lets the simulation go on until there is a result. A driver elsewhere may have a round within this one's wait; then this
-     * one goes on after that, as a slow one would.
+     * Lets the simulation go on until there is a result. A driver elsewhere may have a round within this one's wait;
+     * then this one goes on after that, as a slow one would.
      */
     <T> T get(CompletableFuture<T> future, long nanos)
             throws ExecutionException, InterruptedException, TimeoutException {

@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * What a seed stands for: the size of the cluster, its settings, its clients, and the faults. Each scenario leaves out some
- * kinds of faults altogether, so that the others get to meet (Groce et al., "Swarm Testing", ISSTA 2012).
+ * What a seed stands for: the size of the cluster, its settings, its clients, and the faults. Each scenario leaves out
+ * some kinds of faults altogether, so that the others get to meet (Groce et al., "Swarm Testing", ISSTA 2012).
  */
 final class Scenario {
 

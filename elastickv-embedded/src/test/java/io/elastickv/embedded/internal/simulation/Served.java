@@ -13,8 +13,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which shard served what, in the order in which commands are applied for the first time: a command counts once over all
- * shards, no slot is served by a shard of an older epoch than one that served it before, and versions of a key only grow.
+ * Which shard served what, in the order in which commands are applied for the first time: a command counts once over
+ * all shards, no slot is served by a shard of an older epoch than one that served it before, and versions of a key only
+ * grow.
  */
 final class Served {
 

@@ -28,8 +28,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process on a {@link Node}, from its start to its end: one loop, one log, the replicas, and what makes, serves and fetches
- * checkpoints. What real nodes do on threads of their own happens here in events of their own.
+ * A process on a {@link Node}, from its start to its end: one loop, one log, the replicas, and what makes, serves and
+ * fetches checkpoints. What real nodes do on threads of their own happens here in events of their own.
  */
 final class SimProcess {
 

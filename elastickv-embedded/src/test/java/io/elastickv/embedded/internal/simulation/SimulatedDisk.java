@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The disk of one node. What was not synced may be lost in a power cut: contents sector by sector, lengths, names. An
- * operation can fail, or be the last one before a crash and then be done by half. Copies nothing but sectors about to be
- * overwritten: {@code FaultyFiles} is simpler, this one is for millions of operations. For one thread.
+ * operation can fail, or be the last one before a crash and then be done by half. Copies nothing but sectors about to
+ * be overwritten: {@code FaultyFiles} is simpler, this one is for millions of operations. For one thread.
  */
 final class SimulatedDisk implements NodeFiles {
 

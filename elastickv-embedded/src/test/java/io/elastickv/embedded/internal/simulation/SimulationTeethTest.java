@@ -7,7 +7,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The simulation notices each planted bug within some seeds; by its consequences, not because something is merely stuck. */
+/**
+ * The simulation notices each planted bug within some seeds; by its consequences, not because something is merely
+ * stuck.
+ */
 @Tag("simulation")
 @Tag("slow")
 @Quiet
@@ -15,7 +18,10 @@ class SimulationTeethTest {
 
     private static final int SEEDS = Integer.getInteger("sim.teeth", 1_000);
 
-    /** The seeds that showed what is rare when it was searched last. They are tried first; if they do not show it any more, all are. */
+    /**
+     * The seeds that showed what is rare when it was searched last. They are tried first; if they do not show it any
+     * more, all are.
+     */
     private static final Map<PlantedBug, Integer> SHOWN_BY = Map.of(
             PlantedBug.READS_WITHOUT_A_ROUND, 16,
             PlantedBug.READS_BEFORE_THE_NOOP, 31,

@@ -180,8 +180,8 @@ final class Trouble {
     }
 
     /**
-     * Whether what is on a disk may go: no protocol survives the loss of a majority, so the one that was lost before must
-     * have been replaced.
+     * Whether what is on a disk may go: no protocol survives the loss of a majority, so the one that was lost before
+     * must have been replaced.
      */
     private boolean mayLose(Node node) {
         return noneIsDamaged() && node.state != Node.State.REFUSED && simulation.operator.canLoseOne();

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Many seeds of {@link Simulation}. {@code -Dsim.seed=N} runs one alone, with {@code -Dsim.faults=1,2} only these of its
- * faults, with {@code -Dsim.log=true} its log; {@code -Dsim.stack.seeds=N} runs more, {@code -Dsim.first=N} others.
+ * Many seeds of {@link Simulation}. {@code -Dsim.seed=N} runs one alone, with {@code -Dsim.faults=1,2} only these of
+ * its faults, with {@code -Dsim.log=true} its log; {@code -Dsim.stack.seeds=N} runs more, {@code -Dsim.first=N} others.
  */
 @Tag("simulation")
 @Tag("slow")
@@ -30,7 +30,9 @@ class WholeStackSimulationTest {
         check("whole stack", Seeds.run(FIRST, Long.getLong("sim.stack.seeds", 1_000), 1, false));
     }
 
-    /** Other seeds each time it is given another {@code -Dsim.first}; by default those that the usual run leaves out. */
+    /**
+     * Other seeds each time it is given another {@code -Dsim.first}; by default those that the usual run leaves out.
+     */
     @Test
     @Tag("soak")
     void theStackKeepsItsPromisesForLong() throws InterruptedException {

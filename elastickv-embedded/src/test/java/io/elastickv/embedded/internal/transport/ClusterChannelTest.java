@@ -284,7 +284,10 @@ class ClusterChannelTest {
                 .isEqualTo(RpcFailure.NOT_SENT);
     }
 
-    /** Where containers are started anew a name is first unknown, then an address that another one had, then the right one. */
+    /**
+     * Where containers are started anew a name is first unknown, then an address that another one had, then the right
+     * one.
+     */
     @Test
     void aPeerIsFoundWhereverItsNameLeads() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(2);

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Others than nodes connect to a node: the health checks of a load balancer, browsers, and peers that stop half-way. */
+/**
+ * Others than nodes connect to a node: the health checks of a load balancer, browsers, and peers that stop half-way.
+ */
 @Timeout(60)
 final class DoorkeeperIT {
 

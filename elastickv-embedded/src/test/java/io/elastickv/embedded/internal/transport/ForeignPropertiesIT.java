@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Somebody else in the same JVM uses JGroups as well, and configures it by system properties, as application servers do. */
+/**
+ * Somebody else in the same JVM uses JGroups as well, and configures it by system properties, as application servers
+ * do.
+ */
 @Timeout(60)
 final class ForeignPropertiesIT {
 

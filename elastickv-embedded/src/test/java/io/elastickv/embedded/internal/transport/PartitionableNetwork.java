@@ -6,8 +6,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between the nodes of a test, by node name. One object for all channels of the cluster: put it into each {@link
- * ChannelConfig.Builder#linkFilter}. What is cut vanishes without an error, JGroups' own messages included.
+ * The network between the nodes of a test, by node name. One object for all channels of the cluster: put it into each
+ * {@link ChannelConfig.Builder#linkFilter}. What is cut vanishes without an error, JGroups' own messages included.
  */
 public final class PartitionableNetwork implements LinkFilter {
     private final Map<PeerAddress, String> names = new ConcurrentHashMap<>();

@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A node's network in a process of its own, which can be killed and stopped. Answers method 1 with what it was sent. */
+/**
+ * A node's network in a process of its own, which can be killed and stopped. Answers method 1 with what it was sent.
+ */
 final class PeerProcess implements AutoCloseable {
     final Process process;
     final PeerAddress address;

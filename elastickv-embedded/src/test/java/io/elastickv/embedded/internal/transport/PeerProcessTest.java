@@ -100,7 +100,8 @@ class PeerProcessTest {
         assertThat(waiting).failsWithin(Duration.ofSeconds(5));
         quickly().until(() -> node.channel.view().equals(Set.of("a", "c")));
         System.out.printf(
-                "SIGSTOP: unreachable after %d ms, out of the view after %d ms; slowest send to it %d ms, slowest call to"
+                "SIGSTOP: unreachable after %d ms, out of the view after %d ms; slowest send to it %d"
+                        + " ms, slowest call to"
                         + " another %d ms%n",
                 unreachable, millisSince(start), slowest / 1_000_000, slowestCall / 1_000_000);
         assertThat(node.reachability).doesNotContain("-c");

@@ -12,7 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The name service takes its time: who tells a node of others, or calls them, has better things to do than wait for it. */
+/**
+ * The name service takes its time: who tells a node of others, or calls them, has better things to do than wait for it.
+ */
 @Timeout(60)
 final class SlowNamesTest {
 

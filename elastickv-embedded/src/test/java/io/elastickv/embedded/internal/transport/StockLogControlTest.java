@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The findings of docs/jgroups-raft-findings.md that the stock log, FileBasedLog, shows alone. Each test is a control: if a
- * new release of jgroups-raft fails it, the finding is to be looked at again.
+ * The findings of docs/jgroups-raft-findings.md that the stock log, FileBasedLog, shows alone. Each test is a control:
+ * if a new release of jgroups-raft fails it, the finding is to be looked at again.
  */
 @Timeout(30)
 class StockLogControlTest {

@@ -27,8 +27,8 @@ import org.jgroups.util.ExtendedUUID;
 import org.jgroups.util.Util;
 
 /**
- * The stock ELECTION and RAFT over a wire that the test holds in its hands: no channel, no threads. What the node sends waits
- * in a list until the test delivers or drops it. The stock RAFT offers this itself ("synchronous").
+ * The stock ELECTION and RAFT over a wire that the test holds in its hands: no channel, no threads. What the node sends
+ * waits in a list until the test delivers or drops it. The stock RAFT offers this itself ("synchronous").
  */
 final class StockNode implements AutoCloseable {
     /** RAFT with those methods within reach that its own threads call. */

@@ -37,9 +37,9 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The findings of docs/jgroups-raft-findings.md about the stock RAFT and ELECTION, with their own log and over a wire that
- * the test holds in its hands: see StockNode. Each test is a control: if a new release of jgroups-raft fails it, the finding
- * is to be looked at again.
+ * The findings of docs/jgroups-raft-findings.md about the stock RAFT and ELECTION, with their own log and over a wire
+ * that the test holds in its hands: see StockNode. Each test is a control: if a new release of jgroups-raft fails it,
+ * the finding is to be looked at again.
  */
 @Timeout(30)
 class StockProtocolControlTest {

@@ -30,9 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The stock protocol shows hazard B1 of docs/jgroups-raft-findings.md over real channels. This is why ShardRaft does not use
- * it; and it proves that a test of this kind would catch the same fault in ours. If a new release of jgroups-raft fails this
- * test, the finding is to be looked at again.
+ * The stock protocol shows hazard B1 of docs/jgroups-raft-findings.md over real channels. This is why ShardRaft does
+ * not use it; and it proves that a test of this kind would catch the same fault in ours. If a new release of
+ * jgroups-raft fails this test, the finding is to be looked at again.
  */
 @Timeout(60)
 class StockRaftControlTest {

@@ -9,8 +9,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Measures calls and group messages between two channels of one JVM over loopback. A main, not a test: {@code [seconds per
- * measurement]}. CPU is that of the whole process, both sides and the generator.
+ * Measures calls and group messages between two channels of one JVM over loopback. A main, not a test: {@code [seconds
+ * per measurement]}. CPU is that of the whole process, both sides and the generator.
  */
 final class TransportFigures {
     private static final int ECHO = 1;
@@ -85,7 +85,8 @@ final class TransportFigures {
         Arrays.sort(latencies, 0, n);
         if (print) {
             System.out.printf(
-                    "RPC %3d outstanding: %,8.0f/s, p50 %d us, p99 %d us, %.1f CPU us each, %.1f calls per frame, %d failed%n",
+                    "RPC %3d outstanding: %,8.0f/s, p50 %d us, p99 %d us, %.1f CPU us each, %.1f calls"
+                            + " per frame, %d failed%n",
                     outstanding,
                     done.get() * 1e9 / nanos,
                     latencies[n / 2] / 1000,

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The connections that event loops read and write themselves. That all else works over them as well, the other tests show. */
+/**
+ * The connections that event loops read and write themselves. That all else works over them as well, the other tests
+ * show.
+ */
 @Timeout(60)
 final class WireTest {
     private static final int ECHO = 1;

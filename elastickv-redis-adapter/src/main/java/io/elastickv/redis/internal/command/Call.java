@@ -33,8 +33,8 @@ public abstract class Call {
     public abstract ClientState client();
 
     /**
-     * The store that the command works on, with the adapter's limit on the time of an operation. In a transaction it is the
-     * transaction's view of the store: so handlers ask here, and nowhere else.
+     * The store that the command works on, with the adapter's limit on the time of an operation. In a transaction it is
+     * the transaction's view of the store: so handlers ask here, and nowhere else.
      */
     public abstract AsyncKeyValueStore store();
 

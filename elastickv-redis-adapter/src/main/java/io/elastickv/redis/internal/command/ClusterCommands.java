@@ -16,8 +16,8 @@ final class ClusterCommands {
     private static final int BUS_PORT_DISTANCE = 10_000;
 
     /**
-     * The one client that refuses to read where a master has no replicas and it was told to read from them. It tells nodes by
-     * their ids, so it can have them twice; others take an address for a node.
+     * The one client that refuses to read where a master has no replicas and it was told to read from them. It tells
+     * nodes by their ids, so it can have them twice; others take an address for a node.
      */
     private static final String LETTUCE = "lettuce";
 

@@ -14,10 +14,6 @@ public final class CommandException extends RuntimeException {
         return new CommandException("ERR syntax error");
     }
 
-    static CommandException notAnInteger() {
-        return new CommandException("ERR value is not an integer or out of range");
-    }
-
     static CommandException arity(String fullName) {
         return new CommandException("ERR wrong number of arguments for '" + fullName + "' command");
     }

@@ -130,8 +130,8 @@ public final class CommandSpec {
     }
 
     /**
-     * Whether the call may be carried out together with others of this command and the same key that follow one another:
-     * as if all took place at one moment, in their order.
+     * Whether the call may be carried out together with others of this command and the same key that follow one
+     * another: as if all took place at one moment, in their order.
      */
     public boolean mergeable(Call call) {
         return mergeable != null && mergeable.test(call);
@@ -162,7 +162,9 @@ public final class CommandSpec {
         return !fullName().equals("client|unpause");
     }
 
-    /** Whether it may be part of a transaction: it needs nothing but its keys and does not change how replies are sent. */
+    /**
+     * Whether it may be part of a transaction: it needs nothing but its keys and does not change how replies are sent.
+     */
     boolean inTransactions() {
         return inTransactions;
     }
@@ -349,8 +351,8 @@ public final class CommandSpec {
     }
 
     /**
-     * For a command that depends on what its connection has sent before: {@code value} is called when it arrives, the handler
-     * that it gives when the commands before it on the same keys have ended.
+     * For a command that depends on what its connection has sent before: {@code value} is called when it arrives, the
+     * handler that it gives when the commands before it on the same keys have ended.
      */
     CommandSpec onArrival(Function<Call, Handler> value) {
         arrival = value;

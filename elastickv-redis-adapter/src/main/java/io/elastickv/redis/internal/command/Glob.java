@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Patterns as in {@code KEYS}: {@code ? * [abc] [^a] [a-z] \x}, byte by byte. Matching takes at most the product of both
- * lengths: after a mismatch only the last star is tried again, as in the classic wildcard algorithm (R. Kirschner's
- * backtracking to the last star). Immutable.
+ * Patterns as in {@code KEYS}: {@code ? * [abc] [^a] [a-z] \x}, byte by byte. Matching takes at most the product of
+ * both lengths: after a mismatch only the last star is tried again, as in the classic wildcard algorithm (R.
+ * Kirschner's backtracking to the last star). Immutable.
  */
 final class Glob {
 
@@ -73,7 +73,10 @@ final class Glob {
         return new Element(ONE, b, NO_SET);
     }
 
-    /** As Redis reads it: a class without its end goes to the end of the pattern; {@code [a-]} takes the end as a letter. */
+    /**
+     * As Redis reads it: a class without its end goes to the end of the pattern; {@code [a-]} takes the end as a
+     * letter.
+     */
     private static int readClass(byte[] pattern, int from, long[] set, boolean ignoreCase) {
         int at = from;
         boolean not = at < pattern.length && pattern[at] == '^';

@@ -5,7 +5,8 @@ package io.elastickv.redis.internal.command;
 public interface Handler {
 
     /**
-     * Begins the command; it ends when the call is given its reply, now or later. Runs on an event loop: must not block.
+     * Begins the command; it ends when the call is given its reply, now or later. Runs on an event loop: must not
+     * block.
      *
      * @throws RuntimeException becomes the reply, if the call was not given one
      */

@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Parameters of {@code CONFIG} that in Redis tune how values are encoded, or what the server does beside its commands. No
- * reply depends on them, and nothing here does: they can be set to what Redis takes, and are told as they were set.
+ * Parameters of {@code CONFIG} that in Redis tune how values are encoded, or what the server does beside its commands.
+ * No reply depends on them, and nothing here does: they can be set to what Redis takes, and are told as they were set.
  * Thread-safe.
  */
 final class Hints {

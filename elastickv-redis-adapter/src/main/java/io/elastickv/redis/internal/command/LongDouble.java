@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 
 /**
  * The 80-bit floating point numbers that Redis on x86-64 computes {@code INCRBYFLOAT} with: a significand of 64 bits,
- * rounded half to even, printed with 17 digits after the point less trailing zeros. So the replies have the same digits.
- * Immutable.
+ * rounded half to even, printed with 17 digits after the point less trailing zeros. So the replies have the same
+ * digits. Immutable.
  */
 final class LongDouble {
 

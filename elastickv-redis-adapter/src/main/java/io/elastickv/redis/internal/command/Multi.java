@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a connection prepares until {@code EXEC}: the keys that it watches and, since {@code MULTI}, its commands. Confined
- * to the connection's event loop, except {@link #size()}.
+ * What a connection prepares until {@code EXEC}: the keys that it watches and, since {@code MULTI}, its commands.
+ * Confined to the connection's event loop, except {@link #size()}.
  */
 public final class Multi {
 

@@ -31,7 +31,8 @@ final class ObjectCommands {
                         call,
                         value ->
                                 Reply.error("ERR An LFU maxmemory policy is not selected, access frequency not tracked."
-                                        + " Please note that when switching between policies at runtime LRU and LFU data will"
+                                        + " Please note that when switching between policies at runtime"
+                                        + " LRU and LFU data will"
                                         + " take some time to adjust.")));
         object.sub("help", 2)
                 .flags("loading stale")

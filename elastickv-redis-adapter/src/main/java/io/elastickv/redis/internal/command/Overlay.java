@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of a transaction as its commands see them: what was read of the store, and over it what the commands have
- * written. {@link #batch()} brings that to the store if nothing that mattered has changed. What was not read, and is needed,
- * is collected in {@link #wants()}. Not thread-safe.
+ * written. {@link #batch()} brings that to the store if nothing that mattered has changed. What was not read, and is
+ * needed, is collected in {@link #wants()}. Not thread-safe.
  *
- * <p>Time stands still meanwhile. It is the store's time if a key can tell it, as the adapter's clock may be wrong; whether
- * a key that is written with a time of expiry has already expired is in any case for the store to say.
+ * <p>Time stands still meanwhile. It is the store's time if a key can tell it, as the adapter's clock may be wrong;
+ * whether a key that is written with a time of expiry has already expired is in any case for the store to say.
  */
 final class Overlay {
 
@@ -92,8 +92,8 @@ final class Overlay {
     }
 
     /**
-     * Whether the values written, each time that they were, have more bytes than may be: commands that change a part of a
-     * value copy it.
+     * Whether the values written, each time that they were, have more bytes than may be: commands that change a part of
+     * a value copy it.
      */
     boolean exhausted() {
         return writtenBytes > maxWrittenBytes;

@@ -128,8 +128,9 @@ final class ScanCommands {
     }
 
     /**
-     * Reads pages until {@code count} keys were looked at, and collects those that match. The store's pages end with each
-     * shard: some more are read, so that a few keys on many shards come with one call, as clients of Redis are used to.
+     * Reads pages until {@code count} keys were looked at, and collects those that match. The store's pages end with
+     * each shard: some more are read, so that a few keys on many shards come with one call, as clients of Redis are
+     * used to.
      */
     private CompletableFuture<ScanCursor> pages(
             AsyncKeyValueStore store,

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Scripts and functions: there are none, and so they are listed, looked for and forgotten. Those who want to run one are told
- * what is there instead.
+ * Scripts and functions: there are none, and so they are listed, looked for and forgotten. Those who want to run one
+ * are told what is there instead.
  */
 final class ScriptCommands {
 

@@ -77,8 +77,8 @@ final class ServerCommands {
     }
 
     /**
-     * An acknowledged write is on a majority of its shard's replicas before its reply is sent, and all replies before this
-     * one were sent: so nothing is waited for. The leader does not count, as in Redis; the smallest shard decides.
+     * An acknowledged write is on a majority of its shard's replicas before its reply is sent, and all replies before
+     * this one were sent: so nothing is waited for. The leader does not count, as in Redis; the smallest shard decides.
      */
     private void await(Call call) {
         call.integer(1); // as in Redis, any number

@@ -327,7 +327,10 @@ final class ServerInfo {
                 statistics.errors().values().stream().mapToLong(Long::longValue).sum());
     }
 
-    /** Every node takes writes: towards clients each is a master. The others' adapters appear as its replicas' places do. */
+    /**
+     * Every node takes writes: towards clients each is a master. The others' adapters appear as its replicas' places
+     * do.
+     */
     private void replication(StringBuilder text) {
         lines(
                 text,

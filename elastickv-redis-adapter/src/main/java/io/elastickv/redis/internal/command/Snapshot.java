@@ -20,8 +20,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an {@code EXEC} has read of the store: of keys whose value no command needs only what {@code describe} tells, so that
- * large values can be watched, deleted and overwritten. Thread-safe.
+ * What an {@code EXEC} has read of the store: of keys whose value no command needs only what {@code describe} tells, so
+ * that large values can be watched, deleted and overwritten. Thread-safe.
  */
 final class Snapshot {
 

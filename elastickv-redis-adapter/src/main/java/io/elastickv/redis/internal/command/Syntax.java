@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the usual notation of a command's arguments into the structure that {@code COMMAND DOCS} has. Words in upper case
- * are tokens, others are names of arguments; {@code [ ]} is optional, {@code |} parts alternatives, {@code ( )} groups, and
- * {@code key [key ...]} means one or more.
+ * Turns the usual notation of a command's arguments into the structure that {@code COMMAND DOCS} has. Words in upper
+ * case are tokens, others are names of arguments; {@code [ ]} is optional, {@code |} parts alternatives, {@code ( )}
+ * groups, and {@code key [key ...]} means one or more.
  */
 final class Syntax {
 

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An {@code EXEC}. What the commands need to know is read, they run one after the other on an {@link Overlay} of that,
- * and what they have written is applied in one step, if the keys that were looked at have not changed since; if they have,
- * all of it begins again. So the transaction takes effect at one moment, and its replies are those of that moment.
+ * and what they have written is applied in one step, if the keys that were looked at have not changed since; if they
+ * have, all of it begins again. So the transaction takes effect at one moment, and its replies are those of that
+ * moment.
  */
 public final class Transaction implements Handler {
 
@@ -43,7 +44,9 @@ public final class Transaction implements Handler {
     /** What the commands are known to need, going by the runs so far; these follow one another. */
     private final Snapshot.Wants wants = new Snapshot.Wants();
 
-    /** Runs the commands without keys, which concern the connection and the adapter only: on the event loop, and once. */
+    /**
+     * Runs the commands without keys, which concern the connection and the adapter only: on the event loop, and once.
+     */
     Transaction(List<QueuedCommand> commands, Watches watches, long bytes, Call exec, Server server, Retry retry) {
         this.commands = commands;
         this.watches = watches;

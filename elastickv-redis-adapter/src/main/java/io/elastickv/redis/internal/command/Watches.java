@@ -43,8 +43,8 @@ final class Watches {
     }
 
     /**
-     * Whether a key is not what it was when it was first watched; {@code now} has all of them. Of a key whose {@code WATCH}
-     * failed nothing is known: it may have changed.
+     * Whether a key is not what it was when it was first watched; {@code now} has all of them. Of a key whose
+     * {@code WATCH} failed nothing is known: it may have changed.
      */
     boolean changed(Snapshot now) {
         return keys.stream().anyMatch(key -> !seen(now.get(key)).equals(seen.get(key)));

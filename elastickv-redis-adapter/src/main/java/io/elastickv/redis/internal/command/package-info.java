@@ -1,4 +1,8 @@
-/** The commands: their table, their handlers, their texts. */
+/**
+ * The commands: their table, their handlers, their texts.
+ *
+ * <p>Large because each family of Redis commands has a class.
+ */
 @NullMarked
 package io.elastickv.redis.internal.command;
 

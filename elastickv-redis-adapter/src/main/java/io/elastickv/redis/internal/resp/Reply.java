@@ -11,7 +11,10 @@ import java.util.List;
  */
 public sealed interface Reply {
 
-    /** The most that the {@link #weight} of a reply made of several values may be; one value alone may be the largest there is. */
+    /**
+     * The most that the {@link #weight} of a reply made of several values may be; one value alone may be the largest
+     * there is.
+     */
     long MAX_BYTES = 64L << 20;
 
     /** Bytes that are the same in every version of the protocol. */

@@ -106,8 +106,8 @@ public final class ReplyWriter {
     }
 
     /**
-     * As Redis: line breaks inside a line would break the framing, so they become spaces. Latin-1 gives a client its own
-     * bytes back, whatever they mean.
+     * As Redis: line breaks inside a line would break the framing, so they become spaces. Latin-1 gives a client its
+     * own bytes back, whatever they mean.
      */
     private void line(char type, String text) {
         byte[] bytes = text.getBytes(ISO_8859_1);

@@ -6,8 +6,8 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Supplier;
 
 /**
- * Calls Netty on a thread that ends at once. Netty leaves objects with each thread that calls it, and the application's own
- * threads, such as those of an application server, would keep the application in memory after it was undeployed.
+ * Calls Netty on a thread that ends at once. Netty leaves objects with each thread that calls it, and the application's
+ * own threads, such as those of an application server, would keep the application in memory after it was undeployed.
  */
 final class Aside {
 

@@ -243,8 +243,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     }
 
     /**
-     * Many a client sends all that it has before it reads. If that is more than is kept for it, both sides would wait for
-     * ever.
+     * Many a client sends all that it has before it reads. If that is more than is kept for it, both sides would wait
+     * for ever.
      */
     private void watchReader(CommandPipeline commands) {
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
@@ -277,7 +277,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                         TimeUnit.MILLISECONDS);
     }
 
-    /** Changes when the client reads, if by some hundred kilobytes at a time: how often it could be sent more, what is left, and how much of the first part went. */
+    /**
+     * Changes when the client reads, if by some hundred kilobytes at a time: how often it could be sent more, what is
+     * left, and how much of the first part went.
+     */
     private List<Long> sent(Channel channel) {
         ChannelOutboundBuffer out = channel.unsafe().outboundBuffer();
         return out == null ? List.of() : List.of(writableTimes, out.totalPendingWriteBytes(), out.currentProgress());

@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The commands of one connection. A command begins when those before it that have a key in common with it have ended; a
- * command on the whole store begins when all before it have ended, and those after it wait. So a client sees its commands
- * take effect in its order on each key, while commands on different keys are under way together. Neighbours on the same
- * key that can be one operation of the store become one. Replies leave in the order of the commands.
+ * command on the whole store begins when all before it have ended, and those after it wait. So a client sees its
+ * commands take effect in its order on each key, while commands on different keys are under way together. Neighbours on
+ * the same key that can be one operation of the store become one. Replies leave in the order of the commands.
  *
  * <p>Confined to the connection's event loop, except {@link #ended}: calls that end elsewhere are collected in a list
  * without locks, and only the first of them wakes the loop.
@@ -109,8 +109,8 @@ final class CommandPipeline {
     }
 
     /**
-     * Whether no more commands should be taken for now. Those that only wait for the client to read their replies count by
-     * their bytes alone: many a client sends all that it has before it reads.
+     * Whether no more commands should be taken for now. Those that only wait for the client to read their replies count
+     * by their bytes alone: many a client sends all that it has before it reads.
      */
     boolean full() {
         return unfinished >= maxCalls

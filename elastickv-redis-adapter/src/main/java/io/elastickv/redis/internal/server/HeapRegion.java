@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.nio.channels.WritableByteChannel;
 
 /**
- * A large string on its way to a client, piece by piece. Netty would copy the whole string into direct memory first, of which
- * many containers have no more than 10 MB.
+ * A large string on its way to a client, piece by piece. Netty would copy the whole string into direct memory first, of
+ * which many containers have no more than 10 MB.
  */
 final class HeapRegion extends AbstractReferenceCounted implements FileRegion {
 

@@ -18,13 +18,13 @@ import java.util.Optional;
 
 /**
  * The cluster in the terms of Redis Cluster, as one node sees it at one moment. Only nodes whose adapter's address is
- * known are in it. Slots whose leader is not known, or not by address, are given to one
- * of the others, the same in the eyes of all: any node takes any command and forwards it.
+ * known are in it. Slots whose leader is not known, or not by address, are given to one of the others, the same in the
+ * eyes of all: any node takes any command and forwards it.
  *
  * <p>Redis knows masters, with slots, and replicas, of one master each; here a node may lead some shards and follow in
- * others. One that leads any slot is a master of all slots that it leads, and one that leads none is a replica of the leader
- * of the first shard that it follows. Where every node leads something, no master has replicas ({@link #followers()} are for
- * a client that insists on some). Immutable.
+ * others. One that leads any slot is a master of all slots that it leads, and one that leads none is a replica of the
+ * leader of the first shard that it follows. Where every node leads something, no master has replicas
+ * ({@link #followers()} are for a client that insists on some). Immutable.
  */
 public final class Topology {
 
@@ -53,7 +53,8 @@ public final class Topology {
      *
      * @param slots its slots, in order
      * @param master who takes its commands
-     * @param replicas the replicas of its master; a node that is a master itself is none, or clients refuse the whole answer
+     * @param replicas the replicas of its master; a node that is a master itself is none, or clients refuse the whole
+     *     answer
      */
     public record Shard(List<SlotRange> slots, Node master, List<Node> replicas) {}
 
@@ -236,8 +237,8 @@ public final class Topology {
     }
 
     /**
-     * Nodes under a second id, as replicas of each master of whose shards they have replicas, as far as {@link #nodes()} does
-     * not have them as its replicas. Any node answers reads of any key.
+     * Nodes under a second id, as replicas of each master of whose shards they have replicas, as far as
+     * {@link #nodes()} does not have them as its replicas. Any node answers reads of any key.
      */
     public List<Node> followers() {
         return followers;

@@ -9,10 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the application's code on the executor that it has chosen, and what that does not run on threads of the node: what it
- * refuses because it is full or shut down, and what it drops when it ends. The executor is the application's code, too: it may
- * make whoever gives it work wait for room, or run the work at once. So it is only ever called on threads that may block, never on
- * an event loop, for which the work may be waiting. Thread-safe.
+ * Runs the application's code on the executor that it has chosen, and what that does not run on threads of the node:
+ * what it refuses because it is full or shut down, and what it drops when it ends. The executor is the application's
+ * code, too: it may make whoever gives it work wait for room, or run the work at once. So it is only ever called on
+ * threads that may block, never on an event loop, for which the work may be waiting. Thread-safe.
  */
 final class CallbackExecutor implements Executor {
 

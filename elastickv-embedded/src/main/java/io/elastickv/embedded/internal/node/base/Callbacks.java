@@ -5,8 +5,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the application's code runs, whatever calls it: on the executor that it has chosen, or else on threads of the node.
- * Thread-safe.
+ * Where the application's code runs, whatever calls it: on the executor that it has chosen, or else on threads of the
+ * node. Thread-safe.
  */
 public final class Callbacks {
 

@@ -40,9 +40,9 @@ public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLim
     }
 
     /**
-     * How many times as long as the work a pause is while checkpoints are written: the less, the further behind they are,
-     * and none if somebody waits for one or the log is too large. Three times is what writers hardly notice on busy
-     * processors (docs/benchmarks.md).
+     * How many times as long as the work a pause is while checkpoints are written: the less, the further behind they
+     * are, and none if somebody waits for one or the log is too large. Three times is what writers hardly notice on
+     * busy processors (docs/benchmarks.md).
      *
      * @param urgency the log written as a multiple of what makes a checkpoint due
      */

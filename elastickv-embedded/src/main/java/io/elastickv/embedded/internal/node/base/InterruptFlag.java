@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.node.base;
 import java.nio.channels.ClosedByInterruptException;
 
 /**
- * Puts the interrupt flag of the current thread aside for what has to be done as a whole: a file closes itself when a thread with
- * the flag uses it, waits end at once, and libraries clear it. It is set again at the end.
+ * Puts the interrupt flag of the current thread aside for what has to be done as a whole: a file closes itself when a
+ * thread with the flag uses it, waits end at once, and libraries clear it. It is set again at the end.
  */
 public final class InterruptFlag implements AutoCloseable {
 

@@ -6,8 +6,8 @@ import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.WireLoop;
 
 /**
- * What is around an event loop of a node: it waits for the network, and what it has for the peers and the callers leaves in one
- * go. The peers come first, as they have work to do with it.
+ * What is around an event loop of a node: it waits for the network, and what it has for the peers and the callers
+ * leaves in one go. The peers come first, as they have work to do with it.
  */
 record LoopSurroundings(ClusterChannel channel, WireLoop wires, CallbackBatcher callbacks)
         implements EventLoop.Surroundings {

@@ -6,9 +6,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time of day as most members have it, in milliseconds since 1970: this node's own clock as long as there are others on both sides
- * of it, or near it, and else the median of all, the earlier one of two. So one wrong clock ends no lives, whoever leads. What the
- * others say is compared with a clock that nobody sets, so a jump of the own one is seen at once. Thread-safe.
+ * The time of day as most members have it, in milliseconds since 1970: this node's own clock as long as there are
+ * others on both sides of it, or near it, and else the median of all, the earlier one of two. So one wrong clock ends
+ * no lives, whoever leads. What the others say is compared with a clock that nobody sets, so a jump of the own one is
+ * seen at once. Thread-safe.
  */
 public final class MajorityClock implements LongSupplier {
 

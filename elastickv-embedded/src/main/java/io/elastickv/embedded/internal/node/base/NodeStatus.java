@@ -98,11 +98,7 @@ public record NodeStatus(
         });
     }
 
-    /**
-     * Decodes.
-     *
-     * @throws IllegalArgumentException if the bytes are malformed or of another version
-     */
+    /** @throws IllegalArgumentException if the bytes are malformed or of another version */
     public static NodeStatus decode(ByteBuffer buffer) {
         return ByteReader.decodeNext("status", buffer, in -> {
             in.expectVersion(VERSION);

@@ -3,8 +3,9 @@ package io.elastickv.embedded.internal.node.base;
 import java.util.function.LongSupplier;
 
 /**
- * This node's time of day, in milliseconds since 1970, but for a jump ahead: that is believed only once it has lasted, as keys that die
- * because of it stay dead. Until then the time goes on as before. A jump back is believed at once, as it ends no lives. Thread-safe.
+ * This node's time of day, in milliseconds since 1970, but for a jump ahead: that is believed only once it has lasted,
+ * as keys that die because of it stay dead. Until then the time goes on as before. A jump back is believed at once, as
+ * it ends no lives. Thread-safe.
  */
 public final class PatientClock implements LongSupplier {
 

@@ -101,7 +101,9 @@ public final class Peers {
         return status == null ? null : status.zone();
     }
 
-    /** What {@code node} understands, as {@link ClusterVersion} counts it; the first version if it cannot be asked now. */
+    /**
+     * What {@code node} understands, as {@link ClusterVersion} counts it; the first version if it cannot be asked now.
+     */
     public int version(String node) {
         if (node.equals(self)) {
             return ClusterVersion.CURRENT;
@@ -110,7 +112,10 @@ public final class Peers {
         return status == null ? ClusterVersion.FIRST : status.version();
     }
 
-    /** Whether a node that is reachable said last that it leads the group, or that it has a replica of it and knows no leader. */
+    /**
+     * Whether a node that is reachable said last that it leads the group, or that it has a replica of it and knows no
+     * leader.
+     */
     public boolean isHeardOf(int group) {
         return reachable.stream()
                 .map(statuses::get)
@@ -132,8 +137,8 @@ public final class Peers {
     }
 
     /**
-     * The other members that cannot be reached, or have not said anything since they can, or know a later revision of the
-     * catalog than {@code revision}: they may know what this node does not.
+     * The other members that cannot be reached, or have not said anything since they can, or know a later revision of
+     * the catalog than {@code revision}: they may know what this node does not.
      */
     public Set<String> unheard(long revision) {
         Set<String> unheard = new TreeSet<>();

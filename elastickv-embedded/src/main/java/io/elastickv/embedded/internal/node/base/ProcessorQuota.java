@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The quota of processor time that Linux gives this process, if any. The JVM knows it only if it was started in the control group that
- * has it, not if it was put there later, as service managers and operators do.
+ * The quota of processor time that Linux gives this process, if any. The JVM knows it only if it was started in the
+ * control group that has it, not if it was put there later, as service managers and operators do.
  */
 final class ProcessorQuota {
 
@@ -22,8 +22,6 @@ final class ProcessorQuota {
     }
 
     /**
-     * Makes it.
-     *
      * @param membership says in which groups the process is
      * @param groups where they are
      */

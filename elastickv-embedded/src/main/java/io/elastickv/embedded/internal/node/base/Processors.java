@@ -18,8 +18,8 @@ final class Processors {
     private Processors() {}
 
     /**
-     * Which part of the processors that this process may use is in use, by whomever, from 0 to 1; in a container with a quota, which
-     * part of that. Negative if unknown.
+     * Which part of the processors that this process may use is in use, by whomever, from 0 to 1; in a container with a
+     * quota, which part of that. Negative if unknown.
      */
     static synchronized double inUse() {
         long nowNanos = System.nanoTime();

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.node.base;
 import java.util.function.LongSupplier;
 
 /**
- * The time of day as of its making, and from then on what a monotonic clock has counted: what is measured by it takes as long as it
- * takes, though somebody sets the machine's clock. Thread-safe.
+ * The time of day as of its making, and from then on what a monotonic clock has counted: what is measured by it takes
+ * as long as it takes, though somebody sets the machine's clock. Thread-safe.
  */
 public final class SteadyClock implements LongSupplier {
 

@@ -26,8 +26,6 @@ public final class Utilization implements DoubleSupplier {
     private double mean = Double.NaN;
 
     /**
-     * Makes it.
-     *
      * @param waitedNanos for how long each resource has had nothing to do so far
      * @param allProcessors which part of all processors is in use, negative if unknown
      * @param nanoClock the monotonic time

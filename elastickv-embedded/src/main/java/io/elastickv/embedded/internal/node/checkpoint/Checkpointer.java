@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which group of a node makes a checkpoint next, one at a time, so that the node's log stays bounded: the one of
- * which somebody needs its state, then one that pins the oldest part of a log that is too large, then the one that has
- * logged the most for the size of its state. Also lets the groups' logs go as far as their checkpoints allow.
+ * Decides which group of a node makes a checkpoint next, one at a time, so that the node's log stays bounded: the one
+ * of which somebody needs its state, then one that pins the oldest part of a log that is too large, then the one that
+ * has logged the most for the size of its state. Also lets the groups' logs go as far as their checkpoints allow.
  *
  * <p>{@link #poll} is called by one thread at a time, every 100 ms or so; {@link #request} by any.
  */
@@ -66,8 +66,6 @@ public final class Checkpointer {
     private volatile boolean closed;
 
     /**
-     * Makes it.
-     *
      * @param groups the node's groups as they are now
      * @param pace of what is written, to be set here
      * @param background writes the checkpoints

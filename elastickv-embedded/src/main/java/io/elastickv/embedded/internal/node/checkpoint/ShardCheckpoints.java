@@ -50,8 +50,6 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     private @Nullable SnapshotFetch fetch;
 
     /**
-     * Makes it.
-     *
      * @param background writes what is fetched, deletes what is not needed any more
      * @param retained how many checkpoints are kept
      * @param pace of writing own ones
@@ -264,8 +262,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     // ---- for others
 
     /**
-     * Holds the newest checkpoint, or that of {@code haveIndex} if it is still here, for a reader that needs {@code
-     * leastIndex} at least; null if there is none.
+     * Holds the newest checkpoint, or that of {@code haveIndex} if it is still here, for a reader that needs
+     * {@code leastIndex} at least; null if there is none.
      */
     @Nullable
     Hold hold(long leastIndex, long haveIndex) {

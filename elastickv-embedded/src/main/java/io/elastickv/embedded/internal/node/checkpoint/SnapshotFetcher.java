@@ -41,11 +41,7 @@ public final class SnapshotFetcher {
     private final ArrayDeque<SnapshotFetch> waiting = new ArrayDeque<>();
     private int running;
 
-    /**
-     * Makes it.
-     *
-     * @param nanos the monotonic clock
-     */
+    /** @param nanos the monotonic clock */
     public SnapshotFetcher(Calls calls, Timer timer, LongSupplier nanos) {
         this.calls = calls;
         this.timer = timer;

@@ -7,8 +7,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes that get the state of a replica here, and how far each is: a large state takes minutes, and whoever waits for the new
- * replica has to know whether it comes. What cannot be measured, it is given time for by the size of the state. Thread-safe.
+ * The nodes that get the state of a replica here, and how far each is: a large state takes minutes, and whoever waits
+ * for the new replica has to know whether it comes. What cannot be measured, it is given time for by the size of the
+ * state. Thread-safe.
  */
 public final class StateReaders {
 

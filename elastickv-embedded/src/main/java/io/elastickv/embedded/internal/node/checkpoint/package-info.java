@@ -1,4 +1,6 @@
-/** When a node writes checkpoints, and how a replica that is too far behind fetches one from another node (ADR 0008). */
+/**
+ * When a node writes checkpoints, and how a replica that is too far behind fetches one from another node (ADR 0008).
+ */
 @NullMarked
 package io.elastickv.embedded.internal.node.checkpoint;
 

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * leads goes on where the one before stopped.
  *
  * <p>To replace a member whose directory was lost, a replica is made on its node, added as a learner, and given a vote
- * when it has caught up; the lost member goes just before that. So the majority needed is at no time larger than before,
- * and a member that cannot answer counts in it no longer than it must. Learners are nothing but steps on that way, or of
- * {@code addReplica}: one that has caught up gets its vote, one whose directory was lost goes as soon as there is another
- * member on its node.
+ * when it has caught up; the lost member goes just before that. So the majority needed is at no time larger than
+ * before, and a member that cannot answer counts in it no longer than it must. Learners are nothing but steps on that
+ * way, or of {@code addReplica}: one that has caught up gets its vote, one whose directory was lost goes as soon as
+ * there is another member on its node.
  */
 final class ChangePlanner {
 
@@ -162,8 +162,8 @@ final class ChangePlanner {
     }
 
     /**
-     * The replicas that are members since the shard was split off, and that their nodes seem not to have: those nodes had the
-     * parent's state of a later time instead of coming by the split. Each node knows whether that is so.
+     * The replicas that are members since the shard was split off, and that their nodes seem not to have: those nodes
+     * had the parent's state of a later time instead of coming by the split. Each node knows whether that is so.
      *
      * @param first the members at the split
      */

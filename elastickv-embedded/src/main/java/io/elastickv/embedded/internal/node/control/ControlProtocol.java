@@ -162,8 +162,8 @@ public final class ControlProtocol {
     }
 
     /**
-     * Asks {@code leader} to split a shard, with the members that it has then as those of the new one; null if it does not
-     * answer. Asking again is harmless.
+     * Asks {@code leader} to split a shard, with the members that it has then as those of the new one; null if it does
+     * not answer. Asking again is harmless.
      *
      * @param expectedEpoch of the shard's ownership before
      * @param epoch of the shard's ownership after
@@ -191,7 +191,9 @@ public final class ControlProtocol {
         return answer == null || answer.length == 0 ? null : OwnershipProtocol.Owned.decode(answer);
     }
 
-    /** Asks {@code leader} how far a shard's first slots fit into a piece: the text is the last of them if it is done. */
+    /**
+     * Asks {@code leader} how far a shard's first slots fit into a piece: the text is the last of them if it is done.
+     */
     public @Nullable Answer measure(String leader, int shard, int first, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putShort(first));
         return changed(ask(leader, OwnershipProtocol.METHOD_MEASURE, request, deadlineNanos));
@@ -203,8 +205,8 @@ public final class ControlProtocol {
     }
 
     /**
-     * Asks {@code leader}, of the shard that gave slots away, to have them taken in; null if that takes longer. Asking again is
-     * harmless.
+     * Asks {@code leader}, of the shard that gave slots away, to have them taken in; null if that takes longer. Asking
+     * again is harmless.
      */
     public @Nullable Answer absorb(String leader, OwnershipProtocol.Absorb request, long deadlineNanos) {
         return changed(ask(leader, OwnershipProtocol.METHOD_ABSORB, request.encode(), deadlineNanos));
@@ -217,8 +219,8 @@ public final class ControlProtocol {
     }
 
     /**
-     * Asks {@code leader} to see to it that no change of what a shard owns that expects {@code expectedEpoch} happens any more;
-     * null if it does not answer.
+     * Asks {@code leader} to see to it that no change of what a shard owns that expects {@code expectedEpoch} happens
+     * any more; null if it does not answer.
      *
      * @param epoch of the shard's ownership afterwards, unless it has changed already
      */

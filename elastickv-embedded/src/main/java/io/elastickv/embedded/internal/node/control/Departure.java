@@ -8,8 +8,9 @@ import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 
 /**
- * A node that is being closed says so before it hands its leaderships over, or the placement would hand them back to it while it can
- * still be reached. Nodes that do not understand it are told anyway, by what they ask before they hand anything over. Thread-safe.
+ * A node that is being closed says so before it hands its leaderships over, or the placement would hand them back to it
+ * while it can still be reached. Nodes that do not understand it are told anyway, by what they ask before they hand
+ * anything over. Thread-safe.
  */
 public final class Departure {
 

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells nodes that still have a replica of a shard that is gone for good to delete it. Whoever leads the catalog tells its
- * members; one that was away then, and that is a member no more, only says that it knows no leader, and has nobody else to
- * learn it from. Thread-safe; nothing blocks.
+ * Tells nodes that still have a replica of a shard that is gone for good to delete it. Whoever leads the catalog tells
+ * its members; one that was away then, and that is a member no more, only says that it knows no leader, and has nobody
+ * else to learn it from. Thread-safe; nothing blocks.
  */
 public final class GoneShards {
 
@@ -22,11 +22,7 @@ public final class GoneShards {
     private final IntPredicate goneForGood;
     private final ReplicaChanges.Calls calls;
 
-    /**
-     * Makes it.
-     *
-     * @param goneForGood whether a shard owns nothing and never will, as this node was told; for any thread
-     */
+    /** @param goneForGood whether a shard owns nothing and never will, as this node was told; for any thread */
     public GoneShards(String self, IntPredicate goneForGood, ReplicaChanges.Calls calls) {
         this.self = self;
         this.goneForGood = goneForGood;

@@ -4,9 +4,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Replicas that look for a leader of a group that does not have them: they were made, and fed, for a leader that was lost before
- * the group had them as members. As what they have may have been counted on, only a later configuration proves to their
- * nodes that they are not needed (see {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). For a shard, used on its loop.
+ * Replicas that look for a leader of a group that does not have them: they were made, and fed, for a leader that was
+ * lost before the group had them as members. As what they have may have been counted on, only a later configuration
+ * proves to their nodes that they are not needed (see
+ * {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). For a shard, used on its loop.
  */
 final class OrphanReplicas {
 

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes what changes the slots that shards own, for the shards that this node leads, and tells what they own. Whoever
- * asks may ask again: each step counts once. Thread-safe; nothing blocks.
+ * Proposes what changes the slots that shards own, for the shards that this node leads, and tells what they own.
+ * Whoever asks may ask again: each step counts once. Thread-safe; nothing blocks.
  */
 final class OwnershipChanges {
 
@@ -54,7 +54,10 @@ final class OwnershipChanges {
                 () -> answer.accept(null));
     }
 
-    /** Lets no change happen any more that expects an epoch, also none that is in the log already or is still on its way. */
+    /**
+     * Lets no change happen any more that expects an epoch, also none that is in the log already or is still on its
+     * way.
+     */
     void fence(int shard, long expectedEpoch, long epoch, Consumer<Answer> answer) {
         onLeader(
                 shard,

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * split       shard i32 | expected epoch i64 | epoch i64 | first slot u16 | child i32 | child's epoch i64
  * measure     shard i32 | first slot u16
  * give        shard i32 | expected epoch i64 | epoch i64 | first u16 | last u16 | to i32 | leader of to
- * absorb      to the leader of the shard that gave: shard i32 | to i32 | epoch i64 | first u16 | last u16 | leader of to
+ * absorb      to the leader of the shard that gave: shard i32 | to i32 | epoch i64 | first u16 | last u16 |
+ *                      leader of to
  * take in     to that leader: shard i32 | the command as it is proposed
  * drop        shard i32 | epoch i64
  * remove      to any node: shard i32
@@ -59,8 +60,8 @@ public final class OwnershipProtocol {
     static final int METHOD_FENCE = 18;
 
     /**
-     * A request to split a shard; see {@link io.elastickv.embedded.internal.command.Command.SplitShard}. The child's first
-     * members are those that the shard has then.
+     * A request to split a shard; see {@link io.elastickv.embedded.internal.command.Command.SplitShard}. The child's
+     * first members are those that the shard has then.
      */
     record Split(int shard, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch) {
 
@@ -85,8 +86,8 @@ public final class OwnershipProtocol {
     /**
      * A request to give slots away; see {@link io.elastickv.embedded.internal.command.Command.GiveSlots}.
      *
-     * @param leader of {@code to}: the slots are sent there at once, as nobody serves them meanwhile; empty if that is to be asked
-     *     for later
+     * @param leader of {@code to}: the slots are sent there at once, as nobody serves them meanwhile; empty if that is
+     *     to be asked for later
      */
     public record Give(int shard, long expectedEpoch, long epoch, int first, int last, int to, String leader) {
 

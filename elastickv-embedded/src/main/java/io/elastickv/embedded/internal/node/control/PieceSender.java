@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends what a shard gave away to the leader of the one that takes it in: as one entry of its log, or as several if it has become
- * more than that takes. Thread-safe.
+ * Sends what a shard gave away to the leader of the one that takes it in: as one entry of its log, or as several if it
+ * has become more than that takes. Thread-safe.
  */
 final class PieceSender {
 
@@ -111,8 +111,8 @@ final class PieceSender {
     }
 
     /**
-     * Each part once the one before is there. One that a busy leader refuses is tried again for a while, or under load there would
-     * never be all of them; after that, or if one gets lost, the next attempt begins anew.
+     * Each part once the one before is there. One that a busy leader refuses is tried again for a while, or under load
+     * there would never be all of them; after that, or if one gets lost, the next attempt begins anew.
      */
     private void sendPart(
             OwnershipProtocol.Absorb request,

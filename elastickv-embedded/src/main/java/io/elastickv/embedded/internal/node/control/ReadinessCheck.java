@@ -74,8 +74,8 @@ public final class ReadinessCheck {
     }
 
     /**
-     * What this node had once it does not lose before it is started again. So it is as ready as before while a group has no
-     * leader: else the death of one node would take all others out of the load balancer.
+     * What this node had once it does not lose before it is started again. So it is as ready as before while a group
+     * has no leader: else the death of one node would take all others out of the load balancer.
      */
     private @Nullable String missing(int group, GroupHealth health, String node) {
         String missing = health.missing(node);

@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Changes the members of the groups that this node leads, one step at a time and without remembering anything between
- * steps: {@link ChangePlanner} derives the next one from the group's configuration, so a step that was lost with a leader,
- * a message or a process is simply taken again. Thread-safe; nothing blocks.
+ * steps: {@link ChangePlanner} derives the next one from the group's configuration, so a step that was lost with a
+ * leader, a message or a process is simply taken again. Thread-safe; nothing blocks.
  */
 public final class ReplicaChanges {
 
@@ -69,8 +69,6 @@ public final class ReplicaChanges {
     private final AtomicInteger rounds = new AtomicInteger();
 
     /**
-     * Makes it.
-     *
      * @param silenceNanos after how long of silence a replica is not counted on any more; leaders' heartbeats are more
      *     frequent
      */

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * The bytes of what nodes ask of each other about replicas (texts: u16 length, modified UTF-8).
  *
  * <pre>
- * make, to the node    shard i32 | nodeId of its directory | key | birth of the shard, empty if the cluster was formed with it
+ * make, to the node    shard i32 | nodeId of its directory | key | birth of the shard, empty if the cluster
+ *                      was formed with it
  *                        | committed configuration, to the end
  *   answer             made u8 | key of the replica that is there now, or why there is none
  * change, to a leader  shard i32 | what u8 (1 add, 2 remove) | node

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The steps of moving slots from a shard to its left neighbour (ADR 0016), each at the leader that takes it. Whoever asks may
- * ask again: each step counts once. Thread-safe; nothing blocks.
+ * The steps of moving slots from a shard to its left neighbour (ADR 0016), each at the leader that takes it. Whoever
+ * asks may ask again: each step counts once. Thread-safe; nothing blocks.
  */
 public final class SlotMoves {
 
@@ -37,16 +37,20 @@ public final class SlotMoves {
     /**
      * How much is moved at once.
      *
-     * @param pieceBytes what a piece should have at most. Its callers wait while it is read, sent and taken in, and the other callers
-     *     of the shard that takes it in while it is applied; its entries take some four times as much as objects, at both leaders and
-     *     their followers
-     * @param mostBytes what a slot may have that is a piece by itself, and what a piece may have grown to before it is given
+     * @param pieceBytes what a piece should have at most. Its callers wait while it is read, sent and taken in, and the
+     *     other callers of the shard that takes it in while it is applied; its entries take some four times as much as
+     *     objects, at both leaders and their followers
+     * @param mostBytes what a slot may have that is a piece by itself, and what a piece may have grown to before it is
+     *     given
      * @param sessionsBytes what may be remembered for retries, which goes along with each piece
-     * @param commandBytes what an entry of the log, and a message, may have; what was given with more is taken in part by part
+     * @param commandBytes what an entry of the log, and a message, may have; what was given with more is taken in part
+     *     by part
      */
     public record Sizes(long pieceBytes, long mostBytes, long sessionsBytes, int commandBytes) {
 
-        /** 64 MiB take some two seconds, in which nobody serves the slot; heaps below 768 MB have no room for so much. */
+        /**
+         * 64 MiB take some two seconds, in which nobody serves the slot; heaps below 768 MB have no room for so much.
+         */
         public static final Sizes DEFAULTS = new Sizes(
                 256 << 10,
                 Math.max(16 << 20, Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 12)),
@@ -67,11 +71,7 @@ public final class SlotMoves {
     /** The shards of which a piece is being read or sent. */
     private final Set<Integer> sending = ConcurrentHashMap.newKeySet();
 
-    /**
-     * Makes it.
-     *
-     * @param readers reads pieces, which takes milliseconds
-     */
+    /** @param readers reads pieces, which takes milliseconds */
     SlotMoves(
             OwnershipChanges owners,
             ReplicaChanges.Calls calls,
@@ -124,8 +124,8 @@ public final class SlotMoves {
     }
 
     /**
-     * Gives slots away, unless they have become too large for a piece, and sends them to who takes them in. That is a step of its
-     * own, and asked for again by whoever drives the merge; but nobody serves the slots before it is done.
+     * Gives slots away, unless they have become too large for a piece, and sends them to who takes them in. That is a
+     * step of its own, and asked for again by whoever drives the merge; but nobody serves the slots before it is done.
      */
     void give(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         int shard = request.shard();

@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Splits a shard that nobody sees, and begins checkpoints of the parts, once in a process, soon after its start. A split
- * is applied on a loop while all callers of that loop wait; it takes some hundred microseconds, but the first one in a
- * process some 20 ms, for code that was never loaded, linked or compiled. That is done here, where nobody waits.
+ * Splits a shard that nobody sees, and begins checkpoints of the parts, once in a process, soon after its start. A
+ * split is applied on a loop while all callers of that loop wait; it takes some hundred microseconds, but the first one
+ * in a process some 20 ms, for code that was never loaded, linked or compiled. That is done here, where nobody waits.
  */
 public final class SplitWarmUp {
 

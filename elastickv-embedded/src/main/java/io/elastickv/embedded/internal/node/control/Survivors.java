@@ -20,9 +20,10 @@ import org.slf4j.LoggerFactory;
 /**
  * What is left on this node of groups that have lost a majority, and how one of them goes on from the replica here.
  *
- * <p>That replica becomes the only member of its group, under an identity that it never had: what the former members say,
- * should any of them come back, is for somebody who is no more, and nobody counts their votes. The version of the new
- * configuration is far above any that they could have got to, so whoever hears of both takes this one for the later one.
+ * <p>That replica becomes the only member of its group, under an identity that it never had: what the former members
+ * say, should any of them come back, is for somebody who is no more, and nobody counts their votes. The version of the
+ * new configuration is far above any that they could have got to, so whoever hears of both takes this one for the later
+ * one.
  *
  * <pre>
  * left     answer: count u16 | each: group i32, last term i64, last index i64, time of the log i64, usable u8,
@@ -85,8 +86,6 @@ public final class Survivors {
     private final @Nullable LocalReplicas replicas;
 
     /**
-     * Makes it.
-     *
      * @param hosts the open replicas by group; others change it
      * @param replicas null if the node is storage-less
      */

@@ -12,11 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's copy of the catalog on its disk, so that after a restart it knows the routes before it hears of anybody. Only a
- * copy: if it is missing or damaged the node starts from the cluster's formation, and hears of the rest.
+ * A node's copy of the catalog on its disk, so that after a restart it knows the routes before it hears of anybody.
+ * Only a copy: if it is missing or damaged the node starts from the cluster's formation, and hears of the rest.
  *
- * <p>File {@code catalog}, format 1: a first line {@code elastickv-catalog 1}, lines {@code cluster=} with the identity of
- * the cluster and {@code state=} with a {@link CatalogDelta} from nothing in Base64, and the checksum of
+ * <p>File {@code catalog}, format 1: a first line {@code elastickv-catalog 1}, lines {@code cluster=} with the identity
+ * of the cluster and {@code state=} with a {@link CatalogDelta} from nothing in Base64, and the checksum of
  * {@link CheckedText}.
  */
 public final class CatalogFile {

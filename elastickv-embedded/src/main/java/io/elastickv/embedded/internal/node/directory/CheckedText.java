@@ -94,7 +94,9 @@ public final class CheckedText {
         }
     }
 
-    /** Puts {@code text} in the place of what file {@code name} held: after a crash it is the old text or the new one. */
+    /**
+     * Puts {@code text} in the place of what file {@code name} held: after a crash it is the old text or the new one.
+     */
     public static void replace(Path directory, String name, String text) throws IOException {
         replace(NodeFiles.system(), directory, name, text);
     }

@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
  * Which replicas a data directory holds, each under the key that makes it a member of its group, and up to which keys
  * those that it once held were removed: what may never act again, since what it had promised is gone. Immutable.
  *
- * <p>File {@code replicas}, format 2: a first line {@code elastickv-replicas 2}, lines {@code cluster=} and {@code node=}
- * with the identities it was written for, {@code replica=shard key}, {@code birth=shard} and the text of its
- * {@link ShardBirth} for one that was split off, {@code removed=shard version}, and the checksum of {@link CheckedText}. A
- * replica without a birth is of a shard that the cluster was formed with; in format 1, which is read too, all are.
+ * <p>File {@code replicas}, format 2: a first line {@code elastickv-replicas 2}, lines {@code cluster=} and
+ * {@code node=} with the identities it was written for, {@code replica=shard key}, {@code birth=shard} and the text of
+ * its {@link ShardBirth} for one that was split off, {@code removed=shard version}, and the checksum of
+ * {@link CheckedText}. A replica without a birth is of a shard that the cluster was formed with; in format 1, which is
+ * read too, all are.
  *
  * @param clusterId the cluster, 32 hexadecimal digits
  * @param nodeId the directory

@@ -57,11 +57,7 @@ public record Hello(
         });
     }
 
-    /**
-     * Decodes.
-     *
-     * @throws IllegalArgumentException if the bytes are malformed or of another version
-     */
+    /** @throws IllegalArgumentException if the bytes are malformed or of another version */
     public static Hello decode(ByteBuffer buffer) {
         return ByteReader.decodeNext("hello", buffer, in -> {
             in.expectVersion(VERSION);

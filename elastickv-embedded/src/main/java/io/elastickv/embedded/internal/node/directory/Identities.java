@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which data directory stands for each member: as the cluster was formed, unless a directory was lost and another one came
- * under the same name and from the same address. Whoever hears of that keeps it, durably before it tells others, so that
- * the lost directory is recognised should it turn up again: what it holds is out of date, and two directories must not
- * take turns.
+ * Which data directory stands for each member: as the cluster was formed, unless a directory was lost and another one
+ * came under the same name and from the same address. Whoever hears of that keeps it, durably before it tells others,
+ * so that the lost directory is recognised should it turn up again: what it holds is out of date, and two directories
+ * must not take turns.
  *
  * <p>Changing methods block for a write to the disk; they are called on the node's control thread. Thread-safe.
  */
@@ -91,8 +91,8 @@ public final class Identities {
     }
 
     /**
-     * Gives the data directories of {@code nodes} up, although none has taken their place yet: who comes back with one of them is
-     * refused.
+     * Gives the data directories of {@code nodes} up, although none has taken their place yet: who comes back with one
+     * of them is refused.
      */
     public synchronized void giveUp(Collection<String> nodes) {
         ClusterLayout known = Objects.requireNonNull(layout);
@@ -174,7 +174,9 @@ public final class Identities {
         return true;
     }
 
-    /** Takes who is a member as of some revision of the catalog; the layout as known then, null before the formation. */
+    /**
+     * Takes who is a member as of some revision of the catalog; the layout as known then, null before the formation.
+     */
     public synchronized @Nullable ClusterLayout roster(ClusterLayout.Roster roster) {
         ClusterLayout known = layout;
         if (known == null) {

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers, by the file {@value #FILE} in the node's directory, that the node was started with leases (ADR 0022): its replicas may
- * have promised their leaders to elect nobody else for a while. With leases a replica keeps to that after a restart by itself;
- * the first start without them has to wait until all that may have been promised is over.
+ * Remembers, by the file {@value #FILE} in the node's directory, that the node was started with leases (ADR 0022): its
+ * replicas may have promised their leaders to elect nobody else for a while. With leases a replica keeps to that after
+ * a restart by itself; the first start without them has to wait until all that may have been promised is over.
  */
 public final class LeaseMark {
 
@@ -19,8 +19,8 @@ public final class LeaseMark {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseMark.class);
 
     /**
-     * For how long a node may be bound by what it has promised before a restart, whatever its settings were then. A later version
-     * must not promise anything for longer before all nodes know.
+     * For how long a node may be bound by what it has promised before a restart, whatever its settings were then. A
+     * later version must not promise anything for longer before all nodes know.
      */
     public static final long LONGEST_LEASE_NANOS = 300_000_000L;
 

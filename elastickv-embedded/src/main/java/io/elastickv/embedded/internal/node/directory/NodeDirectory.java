@@ -21,10 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data directory of a node: locked against a second node in any process, with the node's identity (file {@code node}), the
- * cluster's layout once it has formed ({@code layout}), which replicas it holds ({@code replicas}), the write-ahead log in
- * {@code wal/} and checkpoints in {@code checkpoints/}. Files are replaced atomically and durably; what they say of the
- * identities of node and cluster must agree. Thread-safe, but for two writers of one file.
+ * The data directory of a node: locked against a second node in any process, with the node's identity (file
+ * {@code node}), the cluster's layout once it has formed ({@code layout}), which replicas it holds ({@code replicas}),
+ * the write-ahead log in {@code wal/} and checkpoints in {@code checkpoints/}. Files are replaced atomically and
+ * durably; what they say of the identities of node and cluster must agree. Thread-safe, but for two writers of one
+ * file.
  */
 public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
 

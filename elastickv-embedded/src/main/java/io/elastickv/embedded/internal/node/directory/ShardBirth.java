@@ -18,11 +18,11 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * How a shard's group began, which is the same for all of its replicas for ever: what one of them starts from that has no
- * checkpoint. What the shard owns now, and who its members are now, comes from its log.
+ * How a shard's group began, which is the same for all of its replicas for ever: what one of them starts from that has
+ * no checkpoint. What the shard owns now, and who its members are now, comes from its log.
  *
- * <p>As text, in files and messages: {@code parent epoch first-last[,first-last...] configuration}, the last in hexadecimal
- * digits, as {@link Configuration#encode} has it.
+ * <p>As text, in files and messages: {@code parent epoch first-last[,first-last...] configuration}, the last in
+ * hexadecimal digits, as {@link Configuration#encode} has it.
  *
  * @param shard its number
  * @param parent the shard it was split off from; {@link #NONE} if the cluster was formed with it

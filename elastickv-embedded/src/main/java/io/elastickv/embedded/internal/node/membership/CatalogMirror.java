@@ -19,12 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's copy of the catalog. Every node has one, also without a replica of the catalog's group and without storage:
- * nodes tell one another the revision that they know, and who knows less asks for what it lacks. Revisions are committed
- * by the catalog's group before anybody is told of them, so copies differ only in how far they are. Thread-safe.
+ * This node's copy of the catalog. Every node has one, also without a replica of the catalog's group and without
+ * storage: nodes tell one another the revision that they know, and who knows less asks for what it lacks. Revisions are
+ * committed by the catalog's group before anybody is told of them, so copies differ only in how far they are.
+ * Thread-safe.
  *
  * <pre>
- * since: revision i64   answer: a {@link CatalogDelta} from that revision, or from 0 if that is too long ago; empty if there
+ * since: revision i64   answer: a {@link CatalogDelta} from that revision, or from 0 if that is too long ago;
+ *                      empty if there
  *                               is nothing newer
  * </pre>
  */

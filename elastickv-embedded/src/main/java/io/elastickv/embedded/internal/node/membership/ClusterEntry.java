@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a node whose directory knows no cluster gets into one: it forms a new one with the other seeds, or joins one that is
- * there; and how one gets back that was given up. Also the answers to others that do. Thread-safe.
+ * How a node whose directory knows no cluster gets into one: it forms a new one with the other seeds, or joins one that
+ * is there; and how one gets back that was given up. Also the answers to others that do. Thread-safe.
  */
 public final class ClusterEntry {
 
@@ -43,10 +43,7 @@ public final class ClusterEntry {
     private volatile @Nullable Formation formation;
     private volatile @Nullable Joining joining;
 
-    /**
-     * Registers what it answers.
-     *
-     */
+    /** Registers what it answers. */
     public ClusterEntry(NodeContext context, Membership membership) {
         this.config = context.config();
         this.directory = context.directory();
@@ -98,9 +95,9 @@ public final class ClusterEntry {
     }
 
     /**
-     * Brings the node into a cluster as its configuration says: the one that it is to join, one of its own, or that of the
-     * seeds. One of its own is there when this returns, unless it turns out that a cluster knows this node. {@code entered} and
-     * {@code refused} are called on the control thread.
+     * Brings the node into a cluster as its configuration says: the one that it is to join, one of its own, or that of
+     * the seeds. One of its own is there when this returns, unless it turns out that a cluster knows this node.
+     * {@code entered} and {@code refused} are called on the control thread.
      */
     public void enter(Consumer<ClusterLayout> entered, Consumer<String> refused) {
         if (!config.join().isEmpty()) {

@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What keeps initial members from forming a cluster, told so that it is clear which of them is to be corrected: what most of
- * those that are known were started with is taken for right.
+ * What keeps initial members from forming a cluster, told so that it is clear which of them is to be corrected: what
+ * most of those that are known were started with is taken for right.
  */
 final class Disagreement {
 

@@ -31,15 +31,15 @@ import org.slf4j.LoggerFactory;
  * of seeds, the addresses of all of them. Each asks every other who it is until all have answered; the layout is a pure
  * function of the answers, so that all compute the same one, and each makes it durable before it takes part. The
  * identities in it are those of the data directories: a member that comes back without its directory is told the layout
- * as well, but has to wait until the others take its new directory for the one of that member; it takes part without the
- * replicas that it had, since it would vote as if it remembered.
+ * as well, but has to wait until the others take its new directory for the one of that member; it takes part without
+ * the replicas that it had, since it would vote as if it remembered.
  *
- * <p>Whoever is without a directory may be remembered by members that are no seeds, as they joined later. Those know where it
- * was and look for it there all the time, so it listens for a moment before it offers to form a cluster with the others; and it
- * does not while somebody remembers it.
+ * <p>Whoever is without a directory may be remembered by members that are no seeds, as they joined later. Those know
+ * where it was and look for it there all the time, so it listens for a moment before it offers to form a cluster with
+ * the others; and it does not while somebody remembers it.
  *
- * <p>Members that were started with different settings wait, and say so, until whoever is wrong comes back corrected: one
- * mistake must not end those without one. What a member said last counts.
+ * <p>Members that were started with different settings wait, and say so, until whoever is wrong comes back corrected:
+ * one mistake must not end those without one. What a member said last counts.
  *
  * <p>Thread-safe; the outcome is told once.
  */
@@ -50,7 +50,10 @@ final class Formation {
     /** RPC method: who are you. */
     static final int METHOD_HELLO = 1;
 
-    /** So long it listens: members look for each other every 300 ms at the latest, and it is asked for 100 ms after that. */
+    /**
+     * So long it listens: members look for each other every 300 ms at the latest, and it is asked for 100 ms after
+     * that.
+     */
     static final int LISTENING_POLLS = 4;
 
     private static final long HELLO_TIMEOUT_NANOS = 1_000_000_000L;
@@ -97,7 +100,8 @@ final class Formation {
      * @param callers the nodes with data that look for this one now, wherever they know it from
      * @param left whether the node has left this cluster: it does not go back there
      * @param formed told the layout, on a transport thread or within {@link #poll}
-     * @param givenUp told that the cluster was formed with this node, has given it up, and would let it join; and by whom
+     * @param givenUp told that the cluster was formed with this node, has given it up, and would let it join; and by
+     *     whom
      * @param refused told why this node can't take part
      */
     Formation(
@@ -250,7 +254,10 @@ final class Formation {
         conclude();
     }
 
-    /** Takes what a node said that looks for this one and is no seed: it matters only if it knows this node from a cluster. */
+    /**
+     * Takes what a node said that looks for this one and is no seed: it matters only if it knows this node from a
+     * cluster.
+     */
     private void heardCaller(PeerAddress caller, Hello hello) {
         if (done) {
             return;

@@ -29,9 +29,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the nodes tell one another of themselves: attributes, data directories, and the shards they lead with the members of
- * their groups, so that nodes without a replica of a shard know where to go. Only hints: whoever gets a request decides by
- * its own state. Thread-safe.
+ * What the nodes tell one another of themselves: attributes, data directories, and the shards they lead with the
+ * members of their groups, so that nodes without a replica of a shard know where to go. Only hints: whoever gets a
+ * request decides by its own state. Thread-safe.
  */
 public final class Gossip {
 

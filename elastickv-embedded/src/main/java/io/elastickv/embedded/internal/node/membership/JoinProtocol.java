@@ -48,11 +48,7 @@ public final class JoinProtocol {
             });
         }
 
-        /**
-         * Decodes.
-         *
-         * @throws IllegalArgumentException if the bytes are malformed or of another version
-         */
+        /** @throws IllegalArgumentException if the bytes are malformed or of another version */
         public static Join decode(ByteBuffer buffer) {
             return ByteReader.decodeNext("a join", buffer, in -> {
                 in.expectVersion(VERSION);

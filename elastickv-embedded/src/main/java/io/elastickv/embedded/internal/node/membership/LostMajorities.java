@@ -32,11 +32,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way out when a majority of a group's replicas is lost: finds out what is left, and lets the most complete replica go on
- * without the others. Only ever asked for by an operator. Thread-safe; its methods block.
+ * The way out when a majority of a group's replicas is lost: finds out what is left, and lets the most complete replica
+ * go on without the others. Only ever asked for by an operator. Thread-safe; its methods block.
  *
- * <p>Whether a majority is lost can only be told when every member that may have a replica was heard, or is said to be lost: the
- * group may have moved to others since, without those that are left here.
+ * <p>Whether a majority is lost can only be told when every member that may have a replica was heard, or is said to be
+ * lost: the group may have moved to others since, without those that are left here.
  */
 public final class LostMajorities {
 
@@ -67,11 +67,7 @@ public final class LostMajorities {
     private final ControlProtocol control;
     private final Runnable tellOthers;
 
-    /**
-     * Makes it.
-     *
-     * @param tellOthers has the other nodes told soon what is new here
-     */
+    /** @param tellOthers has the other nodes told soon what is new here */
     public LostMajorities(
             String self, Membership membership, Peers peers, ControlProtocol control, Runnable tellOthers) {
         this.self = self;
@@ -212,8 +208,9 @@ public final class LostMajorities {
     }
 
     /**
-     * Whether a group can elect a leader, once its operators accept what was forgotten. That does not help if some are lost and
-     * others have forgotten: those that are lost may have had what is forgotten, so the others wait for them for ever.
+     * Whether a group can elect a leader, once its operators accept what was forgotten. That does not help if some are
+     * lost and others have forgotten: those that are lost may have had what is forgotten, so the others wait for them
+     * for ever.
      */
     public static boolean canElect(int voters, int lost, int forgetful) {
         int quorum = voters / 2 + 1;

@@ -40,8 +40,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a node knows and does about who is a member of what: which data directories stand for the cluster's members, which
- * replicas the groups have, those of them that are here, and the changes of groups that it leads. Thread-safe.
+ * What a node knows and does about who is a member of what: which data directories stand for the cluster's members,
+ * which replicas the groups have, those of them that are here, and the changes of groups that it leads. Thread-safe.
  */
 public final class Membership implements Greeting.Members {
 
@@ -62,8 +62,6 @@ public final class Membership implements Greeting.Members {
     private final Runnable tellOthers;
 
     /**
-     * Makes it.
-     *
      * @param open whether the node takes part
      * @param tellOthers tells the other nodes what is new
      * @param refused told why the node may take part no more
@@ -256,8 +254,8 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Brings whatever is not as it should be with the replicas here and the shards led here one step forward; on the control
-     * thread, a few times a second.
+     * Brings whatever is not as it should be with the replicas here and the shards led here one step forward; on the
+     * control thread, a few times a second.
      *
      * @param catalog this node's copy
      */
@@ -285,8 +283,8 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * What was merged away must not be taken for something that a node still has, as then no node could leave. A group that lives is
-     * heard of by its leader, or by replicas that look for one.
+     * What was merged away must not be taken for something that a node still has, as then no node could leave. A group
+     * that lives is heard of by its leader, or by replicas that look for one.
      */
     private void forgetGone(CatalogState catalog) {
         for (int group : catalog.orphans(members.all().keySet())) {
@@ -298,7 +296,8 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Why callers of this node may have to wait, or it still lacks what its directory had before it was lost; null if neither.
+     * Why callers of this node may have to wait, or it still lacks what its directory had before it was lost; null if
+     * neither.
      *
      * @param shards as this node sees them
      * @param revision of the catalog that it knows

@@ -31,9 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices that this node has founded a cluster although it belongs to another one: it had lost its directory, and was up before
- * anybody who remembers it. It leaves the new cluster then, if that is empty or was founded only just now, and if the other one is
- * there again: a new cluster must not end because a forgotten node of an old one turns up, which serves nobody.
+ * Notices that this node has founded a cluster although it belongs to another one: it had lost its directory, and was
+ * up before anybody who remembers it. It leaves the new cluster then, if that is empty or was founded only just now,
+ * and if the other one is there again: a new cluster must not end because a forgotten node of an old one turns up,
+ * which serves nobody.
  */
 public final class OtherClusters {
 
@@ -48,8 +49,6 @@ public final class OtherClusters {
     private volatile @Nullable Long enteredNanos;
 
     /**
-     * Makes it.
-     *
      * @param keys counts what is in this node's cluster; may block, and throw
      * @param left told why this node may take part in its cluster no more
      */
@@ -83,8 +82,8 @@ public final class OtherClusters {
     }
 
     /**
-     * Whether {@code other} has a member with the name and address of this node that is in another directory, while this
-     * directory has been in no cluster but the one that was founded with it.
+     * Whether {@code other} has a member with the name and address of this node that is in another directory, while
+     * this directory has been in no cluster but the one that was founded with it.
      */
     static boolean isMissed(Hello self, ClusterLayout own, ClusterLayout other) {
         Member founder = own.initialMember(self.name());
@@ -111,8 +110,8 @@ public final class OtherClusters {
     }
 
     /**
-     * What {@code stranger} says if its cluster misses this node and serves; else null. What members say is dropped by other clusters,
-     * so the question comes from a guest that is in none.
+     * What {@code stranger} says if its cluster misses this node and serves; else null. What members say is dropped by
+     * other clusters, so the question comes from a guest that is in none.
      */
     private @Nullable Hello ask(PeerAddress stranger, Hello self, ClusterLayout own) {
         ChannelConfig guest = ChannelConfig.builder(
@@ -143,8 +142,8 @@ public final class OtherClusters {
     }
 
     /**
-     * Whether any member of {@code other} leads something, for which it needs a majority. Where a member was there may be one of the
-     * new cluster by now, in another directory.
+     * Whether any member of {@code other} leads something, for which it needs a majority. Where a member was there may
+     * be one of the new cluster by now, in another directory.
      */
     private static boolean isServing(ClusterChannel channel, Hello self, ClusterLayout other)
             throws InterruptedException {

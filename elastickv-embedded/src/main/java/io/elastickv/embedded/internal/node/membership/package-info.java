@@ -1,4 +1,6 @@
-/** How a node forms or joins a cluster, and how it keeps up with the others by gossip. Start at {@code ClusterEntry}. */
+/**
+ * How a node forms or joins a cluster, and how it keeps up with the others by gossip. Start at {@code ClusterEntry}.
+ */
 @NullMarked
 package io.elastickv.embedded.internal.node.membership;
 

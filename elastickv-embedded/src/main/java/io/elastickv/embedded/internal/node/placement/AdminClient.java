@@ -22,8 +22,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks whoever leads the catalog, this node or another, again until the answer is one or the time is up. Every request may
- * be made more than once. Thread-safe; blocks.
+ * Asks whoever leads the catalog, this node or another, again until the answer is one or the time is up. Every request
+ * may be made more than once. Thread-safe; blocks.
  */
 final class AdminClient {
 
@@ -35,11 +35,7 @@ final class AdminClient {
     private final NodeRpc rpc;
     private final Function<Request, CompletableFuture<Answer>> here;
 
-    /**
-     * Makes it.
-     *
-     * @param here answers what is asked of this node
-     */
+    /** @param here answers what is asked of this node */
     AdminClient(String self, Router router, NodeRpc rpc, Function<Request, CompletableFuture<Answer>> here) {
         this.self = self;
         this.router = router;

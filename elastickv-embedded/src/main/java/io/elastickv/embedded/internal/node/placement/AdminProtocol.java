@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The bytes of what any node asks of the one that leads the catalog, on behalf of an operator or of a node that joins (texts:
- * u16 length, modified UTF-8).
+ * The bytes of what any node asks of the one that leads the catalog, on behalf of an operator or of a node that joins
+ * (texts: u16 length, modified UTF-8).
  *
  * <pre>
  * request  version u8 = 1 | kind u8 | arguments u8, each a text
@@ -80,11 +80,7 @@ final class AdminProtocol {
             });
         }
 
-        /**
-         * Decodes.
-         *
-         * @throws IllegalArgumentException if the bytes are malformed or of another version
-         */
+        /** @throws IllegalArgumentException if the bytes are malformed or of another version */
         static Request decode(ByteBuffer buffer) {
             return ByteReader.decodeNext("a request", buffer, in -> {
                 in.expectVersion(VERSION);

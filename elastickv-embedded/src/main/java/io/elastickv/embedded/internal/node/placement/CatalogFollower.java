@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the node act on what the catalog says: who is a member, which shard owns which slots, who shall lead; and tells the
- * application's listeners of operations. On the node's control thread.
+ * Lets the node act on what the catalog says: who is a member, which shard owns which slots, who shall lead; and tells
+ * the application's listeners of operations. On the node's control thread.
  */
 public final class CatalogFollower implements CatalogMirror.Listener {
 
@@ -55,9 +55,8 @@ public final class CatalogFollower implements CatalogMirror.Listener {
     private long savedRevision;
 
     /**
-     * Makes it.
-     *
-     * @param released told once the node, which stores data, is a member no more, and whether it was let go after a drain
+     * @param released told once the node, which stores data, is a member no more, and whether it was let go after a
+     *     drain
      */
     CatalogFollower(NodeContext context, String self, Membership membership, Consumer<Boolean> released) {
         this.self = self;

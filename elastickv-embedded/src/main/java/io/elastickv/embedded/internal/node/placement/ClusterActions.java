@@ -29,8 +29,6 @@ public final class ClusterActions implements Actions {
     private final Waiting waiting;
 
     /**
-     * Makes it.
-     *
      * @param routes what is known of who leads a group
      * @param replicas the nodes that may lead a group and can be reached
      */
@@ -50,8 +48,8 @@ public final class ClusterActions implements Actions {
     }
 
     /**
-     * Who leads a group. The router forgets a shard as soon as it owns nothing, but one that was merged away still has to be asked
-     * whether it was, and to give what it has.
+     * Who leads a group. The router forgets a shard as soon as it owns nothing, but one that was merged away still has
+     * to be asked whether it was, and to give what it has.
      */
     private @Nullable String leader(int shard) {
         ShardRoute route = routes.apply(shard);

@@ -72,7 +72,9 @@ final class ClusterObservations implements Observations {
         return new ArrayList<>(byNode.values());
     }
 
-    /** One for each node: where a directory was lost there may be two, of which the one in the present directory counts. */
+    /**
+     * One for each node: where a directory was lost there may be two, of which the one in the present directory counts.
+     */
     private void add(int group, Map<String, ReplicaState> byNode, String member, boolean voter) {
         String node = MemberId.node(member);
         String nodeId = membership.identities().nodeIdOf(node);

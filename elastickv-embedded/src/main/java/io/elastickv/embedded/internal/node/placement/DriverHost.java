@@ -38,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the placement's driver while this node leads the catalog, and answers what is asked of it, on one thread of its own.
- * Thread-safe.
+ * Runs the placement's driver while this node leads the catalog, and answers what is asked of it, on one thread of its
+ * own. Thread-safe.
  */
 final class DriverHost implements AutoCloseable {
 

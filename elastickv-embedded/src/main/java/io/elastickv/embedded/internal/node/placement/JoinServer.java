@@ -18,8 +18,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Lets nodes into the cluster on behalf of its catalog: any member can be asked, and asks the one that leads the catalog.
- * Thread-safe.
+ * Lets nodes into the cluster on behalf of its catalog: any member can be asked, and asks the one that leads the
+ * catalog. Thread-safe.
  */
 final class JoinServer {
 

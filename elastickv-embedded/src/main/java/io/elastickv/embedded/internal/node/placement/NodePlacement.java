@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's part in the placement: its copy of the catalog and what follows it, the reports of loads, the driver for the
- * time that the node leads the catalog, and the answers to those who join or administer. Thread-safe.
+ * The node's part in the placement: its copy of the catalog and what follows it, the reports of loads, the driver for
+ * the time that the node leads the catalog, and the answers to those who join or administer. Thread-safe.
  */
 public final class NodePlacement implements AutoCloseable {
 

@@ -30,8 +30,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The placement as applications see and change it: what is known is read from this node's copy of the catalog, what is asked
- * for goes to the node that leads the catalog. Thread-safe; methods with a timeout block.
+ * The placement as applications see and change it: what is known is read from this node's copy of the catalog, what is
+ * asked for goes to the node that leads the catalog. Thread-safe; methods with a timeout block.
  */
 public final class PlacementView {
 

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * The bytes of a plan, as the leader of the catalog tells it to whoever asks (texts, and names of constants:
- * u16 length, modified UTF-8).
+ * The bytes of a plan, as the leader of the catalog tells it to whoever asks (texts, and names of constants: u16
+ * length, modified UTF-8).
  *
  * <pre>
  * version u8 = 1 | automation | summary | operations u16, each: kind, shard i32 (-1: none), what, rule, reason |
@@ -58,11 +58,7 @@ final class PlanMessages {
         out.putText(text.length() > MAX_TEXT ? text.substring(0, MAX_TEXT) + "..." : text);
     }
 
-    /**
-     * Decodes.
-     *
-     * @throws IllegalArgumentException if the bytes are malformed or of another version
-     */
+    /** @throws IllegalArgumentException if the bytes are malformed or of another version */
     static PlanInfo decode(byte[] bytes) {
         return ByteReader.decode("a plan", bytes, in -> {
             in.expectVersion(VERSION);

@@ -42,11 +42,7 @@ final class Reports {
     private final @Nullable LoadReporter reporter;
     private final LoadTable book;
 
-    /**
-     * Makes it.
-     *
-     * @param reporter null if the node stores nothing
-     */
+    /** @param reporter null if the node stores nothing */
     Reports(
             String self,
             Router router,

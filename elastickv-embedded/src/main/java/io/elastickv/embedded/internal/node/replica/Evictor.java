@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes expired keys of the shards that are led here. Nobody sees them any more, so there is no hurry: to find them is a pass
- * over all keys that share a bucket with one that is due, and after each look there is a pause in proportion. Thread-safe.
+ * Deletes expired keys of the shards that are led here. Nobody sees them any more, so there is no hurry: to find them
+ * is a pass over all keys that share a bucket with one that is due, and after each look there is a pause in proportion.
+ * Thread-safe.
  */
 public final class Evictor {
 
@@ -36,7 +37,9 @@ public final class Evictor {
 
     private static final long BYTES_OF_A_COMMAND = 8 << 20;
 
-    /** A pause is so many times as long as the look before it: 5 % of a processor at most, unless too many keys expire. */
+    /**
+     * A pause is so many times as long as the look before it: 5 % of a processor at most, unless too many keys expire.
+     */
     private static final int PAUSES = 19;
 
     /** However long a look took: perhaps the process stood still. */
@@ -126,7 +129,10 @@ public final class Evictor {
         return expired.size();
     }
 
-    /** Has the first of these keys deleted, then the others; on the loop. What does not work is found again by the next look. */
+    /**
+     * Has the first of these keys deleted, then the others; on the loop. What does not work is found again by the next
+     * look.
+     */
     private void propose(ShardHost host, List<byte[]> keys) {
         List<byte[]> first = first(keys);
         byte[] envelope = CommandCodec.encode(Envelope.of(new Command.EvictExpired(first)));

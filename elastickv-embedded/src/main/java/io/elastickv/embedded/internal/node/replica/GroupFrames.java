@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * length of the sender's key u8 | key | length of the receiver's key u8 | key | message      (keys: UTF-8)
  * </pre>
  *
- * <p>{@link #frame} and {@link #nodeOf} belong to the group's loop, {@link #sender} is thread-safe. No texts are made per
- * message.
+ * <p>{@link #frame} and {@link #nodeOf} belong to the group's loop, {@link #sender} is thread-safe. No texts are made
+ * per message.
  */
 public final class GroupFrames {
 

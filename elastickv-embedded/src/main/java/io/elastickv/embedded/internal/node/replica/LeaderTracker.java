@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps up with who leads the groups: by what those say that have a replica here, and by who is gone of those that others told
- * of. The routes follow it, and the application's listeners hear of it. Thread-safe.
+ * Keeps up with who leads the groups: by what those say that have a replica here, and by who is gone of those that
+ * others told of. The routes follow it, and the application's listeners hear of it. Thread-safe.
  */
 public final class LeaderTracker implements GroupListener {
 
@@ -39,8 +39,6 @@ public final class LeaderTracker implements GroupListener {
     private final Runnable tellOthers;
 
     /**
-     * Makes it.
-     *
      * @param hosts the open replicas by group; others change it
      * @param tellOthers has the other nodes told soon what this one leads
      */
@@ -89,7 +87,10 @@ public final class LeaderTracker implements GroupListener {
         tell(groupId, new ClusterEvent.ShardStateChanged(groupId, ShardInfo.State.FAILED));
     }
 
-    /** The node {@code peer} is not reachable any more: it leads nothing as far as is known here, unless a replica here says so. */
+    /**
+     * The node {@code peer} is not reachable any more: it leads nothing as far as is known here, unless a replica here
+     * says so.
+     */
     public void peerLost(String peer) {
         RouteTable table = router.table();
         if (table != null) {
@@ -102,8 +103,8 @@ public final class LeaderTracker implements GroupListener {
     }
 
     /**
-     * From now on this node knows of the shard what others tell. What its replica said last may never have been true since, and
-     * would stand for ever if the shard has no leader now.
+     * From now on this node knows of the shard what others tell. What its replica said last may never have been true
+     * since, and would stand for ever if the shard has no leader now.
      */
     public void replicaGone(int shard) {
         ShardRoute route = router.route(shard);

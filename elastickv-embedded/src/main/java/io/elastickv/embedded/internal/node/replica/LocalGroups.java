@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Raft groups with a replica on this node, as they meet the other nodes: brings each on its loop the messages for it and the
- * news of peers, and takes all of them out of their groups when the node ends. Thread-safe.
+ * The Raft groups with a replica on this node, as they meet the other nodes: brings each on its loop the messages for
+ * it and the news of peers, and takes all of them out of their groups when the node ends. Thread-safe.
  */
 public final class LocalGroups {
 
@@ -29,11 +29,7 @@ public final class LocalGroups {
     private final Map<Integer, ShardHost> hosts;
     private volatile boolean ended;
 
-    /**
-     * Makes it.
-     *
-     * @param hosts the open replicas by group; others change it
-     */
+    /** @param hosts the open replicas by group; others change it */
     public LocalGroups(String self, Map<Integer, ShardHost> hosts) {
         this.self = self;
         this.hosts = hosts;
@@ -102,8 +98,8 @@ public final class LocalGroups {
     }
 
     /**
-     * So that nobody has to wait for an election because this node leaves in good order. Blocks until others lead, for 2 s at
-     * most.
+     * So that nobody has to wait for an election because this node leaves in good order. Blocks until others lead, for
+     * 2 s at most.
      *
      * @param staying the other nodes that are reachable now and not leaving as well
      */

@@ -27,12 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas on this node: those that its directory holds are opened at the start, others are made when a shard's leader
- * asks for it, and one that is no member of its group any more is removed with all its data.
+ * The replicas on this node: those that its directory holds are opened at the start, others are made when a shard's
+ * leader asks for it, and one that is no member of its group any more is removed with all its data.
  *
- * <p>The directory's file says what there is: it is written before a replica is made, and before the data of a removed one
- * is deleted, which is finished at the next start if need be. So a replica never starts anew under an identity that may have
- * promised something.
+ * <p>The directory's file says what there is: it is written before a replica is made, and before the data of a removed
+ * one is deleted, which is finished at the next start if need be. So a replica never starts anew under an identity that
+ * may have promised something.
  *
  * <p>Changing methods block for the disk; they are called on the node's control thread, or before it runs.
  */
@@ -105,9 +105,9 @@ public final class LocalReplicas {
     }
 
     /**
-     * Makes the parts of the replicas that the directory holds; they do not take part yet. A directory that is new in the
-     * cluster gets what the layout says, durably; then the caller keeps the layout. Blocks for as long as it takes to read
-     * their states.
+     * Makes the parts of the replicas that the directory holds; they do not take part yet. A directory that is new in
+     * the cluster gets what the layout says, durably; then the caller keeps the layout. Blocks for as long as it takes
+     * to read their states.
      *
      * @param known whether the directory had the layout already, so has been part of the cluster before
      * @throws IllegalStateException if the directory's files contradict each other, or a replica cannot be made
@@ -131,8 +131,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Makes the replicas of {@code shards}, parents before what was split off from them: their logs may have the beginning of
-     * the others, be they known here already or not.
+     * Makes the replicas of {@code shards}, parents before what was split off from them: their logs may have the
+     * beginning of the others, be they known here already or not.
      */
     private List<ShardHost> createAll(Set<Integer> shards) {
         List<ShardHost> made = new ArrayList<>();
@@ -180,8 +180,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Whether a replica was noted whose beginning never came: its parent is yet to split it off, or got a later state without
-     * having done so.
+     * Whether a replica was noted whose beginning never came: its parent is yet to split it off, or got a later state
+     * without having done so.
      */
     private boolean isYetToBegin(int shard) {
         return register.birth(shard).isSplitOff() && register.isUnwritten(shard) && !factory.hasCheckpoint(shard);
@@ -258,7 +258,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Lets the replica of {@code shard} go on as the only member of its group, soon: it is opened anew for that. See {@code Survivors}.
+     * Lets the replica of {@code shard} go on as the only member of its group, soon: it is opened anew for that. See
+     * {@code Survivors}.
      *
      * @param version that of its new members
      * @return false if it is going to already
@@ -268,7 +269,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Opens replicas anew that have failed, or are to go on alone, in the background; to be called a few times a second.
+     * Opens replicas anew that have failed, or are to go on alone, in the background; to be called a few times a
+     * second.
      */
     public synchronized void reviveFailed() {
         Set<Integer> neededParents = neededParents();
@@ -366,7 +368,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Removes what is here of a shard that is gone for good, as it owns nothing any more; no replica of it is made again.
+     * Removes what is here of a shard that is gone for good, as it owns nothing any more; no replica of it is made
+     * again.
      *
      * @return what is still to be waited for; null if nothing is here
      */
@@ -400,8 +403,9 @@ public final class LocalReplicas {
     }
 
     /**
-     * Whether it was made for a leader that has not added it then, such as because the answer came too late: nothing was ever
-     * written of it, and nobody leads it. Without a host it could not be made, and that could not be taken back.
+     * Whether it was made for a leader that has not added it then, such as because the answer came too late: nothing
+     * was ever written of it, and nobody leads it. Without a host it could not be made, and that could not be taken
+     * back.
      */
     private boolean isForgotten(@Nullable ShardHost host, int shard, Configuration committed, ReplicaKey key) {
         return key.version() > committed.version()

@@ -19,7 +19,9 @@ import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All that a node does about checkpoints: has them made, lets others read them, and reads those of others. Thread-safe. */
+/**
+ * All that a node does about checkpoints: has them made, lets others read them, and reads those of others. Thread-safe.
+ */
 public final class NodeCheckpoints {
 
     public static final long POLL_MILLIS = 100;
@@ -90,7 +92,10 @@ public final class NodeCheckpoints {
         return figures;
     }
 
-    /** See {@link Checkpointer#spare}; groups that must not have one before what they split off is safe are spared anyway. */
+    /**
+     * See {@link Checkpointer#spare}; groups that must not have one before what they split off is safe are spared
+     * anyway.
+     */
     public void spare(IntPredicate byOthers) {
         checkpointer.spare(group -> byOthers.test(group) || hasUnsafeChildren(group));
     }

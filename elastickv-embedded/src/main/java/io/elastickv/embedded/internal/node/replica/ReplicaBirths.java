@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes replicas of what the splits of this node's shards hand over, and has their parents' logs kept until these replicas can do
- * without; the order of things is in ADR 0013. For one thread at a time, if nothing else is said.
+ * Makes replicas of what the splits of this node's shards hand over, and has their parents' logs kept until these
+ * replicas can do without; the order of things is in ADR 0013. For one thread at a time, if nothing else is said.
  */
 final class ReplicaBirths {
 
@@ -39,8 +39,6 @@ final class ReplicaBirths {
     private boolean keepingFails;
 
     /**
-     * Makes it.
-     *
      * @param hosts the open replicas by shard; others change it
      * @param requireCheckpoint has a checkpoint of a shard made soon, unless that is going on
      * @param births makes replicas of what is split off: one at a time, and for nothing else, as callers wait for it
@@ -76,8 +74,8 @@ final class ReplicaBirths {
     /**
      * Runs {@code task} soon; on the loop of {@code parent}.
      *
-     * <p>The log must get the entries of the parent, the split among them, before it is told that the split is committed, and they
-     * are handed to it at the end of the iteration of the loop that has just applied them.
+     * <p>The log must get the entries of the parent, the split among them, before it is told that the split is
+     * committed, and they are handed to it at the end of the iteration of the loop that has just applied them.
      */
     void afterTheLog(int parent, Runnable task) {
         ShardHost host = hosts.get(parent);

@@ -39,6 +39,8 @@ public interface ReplicaParts {
             ShardCheckpoints checkpoints,
             ShardRecovery.Recovered recovered);
 
-    /** Does {@code work} with an executor that runs up to {@code tasks} tasks at a time; returns once all have ended. */
+    /**
+     * Does {@code work} with an executor that runs up to {@code tasks} tasks at a time; returns once all have ended.
+     */
     void inParallel(int tasks, Consumer<Executor> work);
 }

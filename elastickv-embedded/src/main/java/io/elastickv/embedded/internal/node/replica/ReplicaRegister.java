@@ -108,7 +108,10 @@ final class ReplicaRegister {
         keep(held().with(birth, key));
     }
 
-    /** Keeps that the replica of {@code shard} is another member from now on, as of a configuration of {@code version}; its id. */
+    /**
+     * Keeps that the replica of {@code shard} is another member from now on, as of a configuration of {@code version};
+     * its id.
+     */
     String rename(int shard, long version) {
         ReplicaKey key = ReplicaKey.added(directory.nodeId(), version);
         keep(held().renamed(shard, key));

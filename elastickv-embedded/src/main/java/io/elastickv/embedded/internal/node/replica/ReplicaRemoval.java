@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the data of replicas that are not here any more: what their logs have, then their checkpoints. That they are not
- * here is durable before; what a crash leaves undone the next start does. Thread-safe.
+ * Deletes the data of replicas that are not here any more: what their logs have, then their checkpoints. That they are
+ * not here is durable before; what a crash leaves undone the next start does. Thread-safe.
  */
 final class ReplicaRemoval {
 
@@ -36,11 +36,7 @@ final class ReplicaRemoval {
     /** Those of them whose checkpoints could not be deleted. */
     private final Set<Integer> left = ConcurrentHashMap.newKeySet();
 
-    /**
-     * Makes it.
-     *
-     * @param freeing runs what may wait for readers
-     */
+    /** @param freeing runs what may wait for readers */
     ReplicaRemoval(String self, NodeLog log, ShardFactory factory, Executor freeing) {
         this.self = self;
         this.log = log;

@@ -14,9 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens replicas anew that have failed, from their checkpoints and their logs, as the next start of the node would: what was in
- * the way may have gone, such as a lack of memory that the application had used up. Until then the replica helps nobody, and the
- * node's log keeps what it has not applied. After each failure it waits twice as long. Thread-safe.
+ * Opens replicas anew that have failed, from their checkpoints and their logs, as the next start of the node would:
+ * what was in the way may have gone, such as a lack of memory that the application had used up. Until then the replica
+ * helps nobody, and the node's log keeps what it has not applied. After each failure it waits twice as long.
+ * Thread-safe.
  */
 final class ReplicaRevival {
 
@@ -40,8 +41,6 @@ final class ReplicaRevival {
     private final Map<Integer, Attempts> attempts = new ConcurrentHashMap<>();
 
     /**
-     * Makes it.
-     *
      * @param deleteCheckpoints of a shard
      * @param blocking runs what reads states from the disk
      * @param nanos a monotonic clock
@@ -60,8 +59,8 @@ final class ReplicaRevival {
     }
 
     /**
-     * What was split off and has no checkpoint yet can be made from its parent's log only; unless the leader is to give it a state
-     * anyway.
+     * What was split off and has no checkpoint yet can be made from its parent's log only; unless the leader is to give
+     * it a state anyway.
      */
     static boolean hasStateOfItsOwn(ShardHost host) {
         return !host.birth().isSplitOff()
@@ -161,8 +160,8 @@ final class ReplicaRevival {
     }
 
     /**
-     * Gives up what the replica has, but its term and vote, so that it gets all from its leader. After a crash in between it has its
-     * newest checkpoint again, learns again that it is not that of the group, and comes back here.
+     * Gives up what the replica has, but its term and vote, so that it gets all from its leader. After a crash in
+     * between it has its newest checkpoint again, learns again that it is not that of the group, and comes back here.
      */
     private void startOver(int shard, HistoryReplacedException replaced) {
         LOG.warn(

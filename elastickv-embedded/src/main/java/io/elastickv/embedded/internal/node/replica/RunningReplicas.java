@@ -18,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas that take part in their groups on this node, and those who are told so: the node's own callers and JMX. Thread-safe.
+ * The replicas that take part in their groups on this node, and those who are told so: the node's own callers and JMX.
+ * Thread-safe.
  */
 public final class RunningReplicas {
 
@@ -172,7 +173,10 @@ public final class RunningReplicas {
         return now - startedNanos.getOrDefault(shard, now);
     }
 
-    /** Takes the replica of {@code shard} from those that are open here; null if there is none. {@link #end} must follow. */
+    /**
+     * Takes the replica of {@code shard} from those that are open here; null if there is none. {@link #end} must
+     * follow.
+     */
     @Nullable
     ShardHost remove(int shard) {
         ShardHost host = hosts.remove(shard);

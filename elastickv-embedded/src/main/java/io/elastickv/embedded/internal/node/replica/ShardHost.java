@@ -116,8 +116,9 @@ public final class ShardHost {
     }
 
     /**
-     * What another replica would fetch: the newest checkpoint and the log after it, but for what a split has taken away since. That
-     * is in both until the next checkpoint, which may be long in coming; the shard must not be split for it again and again.
+     * What another replica would fetch: the newest checkpoint and the log after it, but for what a split has taken away
+     * since. That is in both until the next checkpoint, which may be long in coming; the shard must not be split for it
+     * again and again.
      */
     static long sizeBytes(ReplicaStatus status, long keys, long epoch) {
         if (status.checkpoints().isEmpty()) {
@@ -159,7 +160,9 @@ public final class ShardHost {
         return preferredLeader;
     }
 
-    /** Whether the catalog is followed up to {@code revision} from now on, and was not before. On the control thread. */
+    /**
+     * Whether the catalog is followed up to {@code revision} from now on, and was not before. On the control thread.
+     */
     public boolean follows(long revision) {
         boolean later = revision > followedRevision;
         followedRevision = Math.max(revision, followedRevision);

@@ -101,8 +101,8 @@ public final class ShardMembers {
     }
 
     /**
-     * Why a group with these members can elect no leader any more: too many of the data directories that its voters were
-     * in are lost. Null if that is not so.
+     * Why a group with these members can elect no leader any more: too many of the data directories that its voters
+     * were in are lost. Null if that is not so.
      *
      * @param unheard the nodes of which this one does not know the news; any of them may have a replica in a later
      *     configuration of the group, which then needs no backup

@@ -29,12 +29,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Brings a replica back to where it was: the newest checkpoint that can be read and from which the log goes on, and the
- * log after it as far as it is known to be committed. If the newest checkpoint is damaged the one before does, as the log
- * reaches back to it. If none does the state is lost: the replica keeps its log and its vote and gets the state from the
- * leader; a replica that is alone in its group has no such peer, and is refused.
+ * log after it as far as it is known to be committed. If the newest checkpoint is damaged the one before does, as the
+ * log reaches back to it. If none does the state is lost: the replica keeps its log and its vote and gets the state
+ * from the leader; a replica that is alone in its group has no such peer, and is refused.
  *
- * <p>A shard that was split off begins with what its parent's log makes of it, as of the split: the machine is given with that
- * state if the parent's replay came by the split, and the rest is as above. See {@link SplitHost}.
+ * <p>A shard that was split off begins with what its parent's log makes of it, as of the split: the machine is given
+ * with that state if the parent's replay came by the split, and the rest is as above. See {@link SplitHost}.
  *
  * <p>For any thread that may block; different groups at the same time.
  */
@@ -61,7 +61,9 @@ public final class ShardRecovery {
     private final GroupLog log;
     private final CheckpointDirectory checkpoints;
     private final ShardStateMachine machine;
-    /** The entry of the parent's log that split this shard off, if the machine has the state as of there; 0 otherwise. */
+    /**
+     * The entry of the parent's log that split this shard off, if the machine has the state as of there; 0 otherwise.
+     */
     private final long splitIndex;
 
     private final List<String> problems = new ArrayList<>();
@@ -101,8 +103,8 @@ public final class ShardRecovery {
     }
 
     /**
-     * What a replica starts from that is split off at this moment, and of which nothing was ever written here. Does not wait
-     * for the disk: what the replica writes is behind its beginning in the node's log, so that is durable before.
+     * What a replica starts from that is split off at this moment, and of which nothing was ever written here. Does not
+     * wait for the disk: what the replica writes is behind its beginning in the node's log, so that is durable before.
      *
      * @param initial the members of the group before the first entry of its log
      * @param machine as the split left it
@@ -128,8 +130,8 @@ public final class ShardRecovery {
     }
 
     /**
-     * Gives up all that the log has of a group but its term and vote; whether entries of terms up to {@code upToTerm} were
-     * acknowledged is forgotten with them.
+     * Gives up all that the log has of a group but its term and vote; whether entries of terms up to {@code upToTerm}
+     * were acknowledged is forgotten with them.
      */
     static void forget(int group, NodeLog log, long upToTerm) {
         Waiting all = new Waiting();
@@ -139,8 +141,9 @@ public final class ShardRecovery {
     }
 
     /**
-     * Makes {@code alone} the only member of a group, from the end of the log here on: whatever it has is committed when it leads.
-     * Nobody has agreed to that, so the former members must never hear it: it needs another identity than it had.
+     * Makes {@code alone} the only member of a group, from the end of the log here on: whatever it has is committed
+     * when it leads. Nobody has agreed to that, so the former members must never hear it: it needs another identity
+     * than it had.
      */
     static void goOnAlone(int group, NodeLog log, Configuration alone) {
         GroupLog present = log.group(group);
@@ -152,7 +155,10 @@ public final class ShardRecovery {
         submit(group, log, entry);
     }
 
-    /** All replicas of a shard begin with this vote: its first term is given to one of them by the split's entry (ADR 0017). */
+    /**
+     * All replicas of a shard begin with this vote: its first term is given to one of them by the split's entry (ADR
+     * 0017).
+     */
     private static HardState voteAtBirth(Configuration initial) {
         return new HardState(SplitHost.FIRST_TERM, initial.voters().get(0));
     }
@@ -270,8 +276,8 @@ public final class ShardRecovery {
     }
 
     /**
-     * The members as of a checkpoint. Whoever made it without knowing them, and gave it to us, had seen no change of them from
-     * the beginning: what is known of earlier is still true then.
+     * The members as of a checkpoint. Whoever made it without knowing them, and gave it to us, had seen no change of
+     * them from the beginning: what is known of earlier is still true then.
      */
     private static Configuration knownAt(long index, List<CheckpointManifest> newestFirst, Configuration initial) {
         for (CheckpointManifest manifest : newestFirst) {

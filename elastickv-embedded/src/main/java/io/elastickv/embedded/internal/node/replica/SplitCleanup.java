@@ -14,9 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the entries found that splits left to be moved within the storage, from which on the shards move them. There is no hurry,
- * and right after a split the processors have more urgent things to do. All replicas apply a split at the same moment, so how
- * long a node rests depends on its name: then most often some of them are free to serve. Not thread-safe.
+ * Has the entries found that splits left to be moved within the storage, from which on the shards move them. There is
+ * no hurry, and right after a split the processors have more urgent things to do. All replicas apply a split at the
+ * same moment, so how long a node rests depends on its name: then most often some of them are free to serve. Not
+ * thread-safe.
  */
 public final class SplitCleanup {
 
@@ -33,8 +34,6 @@ public final class SplitCleanup {
     private final Map<Integer, Long> seenNanos = new HashMap<>();
 
     /**
-     * Makes it.
-     *
      * @param shards the states of the node's replicas as they are now
      * @param searching goes through pieces of the storage, some milliseconds for each
      * @param nanos a monotonic clock

@@ -5,8 +5,8 @@ import io.elastickv.embedded.internal.routing.Claim;
 import java.util.List;
 
 /**
- * Told when slots change hands, on every node with a replica of a shard that has to do with it: whoever brings operations to shards must know the new
- * owner before anybody is told that the old one is none.
+ * Told when slots change hands, on every node with a replica of a shard that has to do with it: whoever brings
+ * operations to shards must know the new owner before anybody is told that the old one is none.
  */
 public interface SplitListener {
 
@@ -38,8 +38,8 @@ public interface SplitListener {
     void onShardBorn(Owner child, Owner parent);
 
     /**
-     * A shard took slots in, or gave some away and has others left. On its loop, within the apply of that; must neither block
-     * nor throw.
+     * A shard took slots in, or gave some away and has others left. On its loop, within the apply of that; must neither
+     * block nor throw.
      */
     default void onOwnerChanged(Owner owner) {}
 }

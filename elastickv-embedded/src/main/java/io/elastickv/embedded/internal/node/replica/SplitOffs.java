@@ -58,7 +58,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     /** Where the child of a split that happens now is made. */
     public interface Later {
         /**
-         * Runs {@code task} off the loops, once what {@code parent} has applied is on its way to the log; on the loop of that.
+         * Runs {@code task} off the loops, once what {@code parent} has applied is on its way to the log; on the loop
+         * of that.
          *
          * @throws RejectedExecutionException if the node is closing
          */

@@ -6,8 +6,8 @@ import io.elastickv.embedded.internal.common.GroupName;
 import java.util.List;
 
 /**
- * The group that agrees on the placement of all others: which nodes and shards there are and what is being done to them. It
- * is a group as those of the shards are, with a key space of its own, on some of the nodes.
+ * The group that agrees on the placement of all others: which nodes and shards there are and what is being done to
+ * them. It is a group as those of the shards are, with a key space of its own, on some of the nodes.
  */
 public final class Catalog {
 

@@ -174,7 +174,10 @@ final class CatalogCodec {
         });
     }
 
-    /** Nodes of the first released version can read it as long as there may be any: it has the second format only after that. */
+    /**
+     * Nodes of the first released version can read it as long as there may be any: it has the second format only after
+     * that.
+     */
     static byte[] encode(CatalogSettings settings) {
         boolean first = settings.version() == ClusterVersion.FIRST;
         return bytes(first ? VERSION : VERSIONED_SETTINGS, out -> {

@@ -112,7 +112,8 @@ public final class CatalogEdit {
     }
 
     /**
-     * The change, from the revision that this was begun with to the next one. Whoever applies it checks what it leads to.
+     * The change, from the revision that this was begun with to the next one. Whoever applies it checks what it leads
+     * to.
      *
      * @param millis the time, in milliseconds since 1970
      */

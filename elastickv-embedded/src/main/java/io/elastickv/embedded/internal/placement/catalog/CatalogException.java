@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.placement.catalog;
 
-/** The catalog could not be read or changed. Whoever gets it knows nothing of the catalog any more and has to load it. */
+/**
+ * The catalog could not be read or changed. Whoever gets it knows nothing of the catalog any more and has to load it.
+ */
 public final class CatalogException extends Exception {
 
     private static final long serialVersionUID = 1;

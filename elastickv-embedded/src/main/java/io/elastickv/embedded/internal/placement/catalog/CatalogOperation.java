@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param id its number, which no other operation ever has
  * @param operation what is being done
  * @param reason why, in words and figures
- * @param by who asks for it: the name of a {@link io.elastickv.embedded.internal.placement.plan.Rule}, or {@link #OPERATOR}
+ * @param by who asks for it: the name of a {@link io.elastickv.embedded.internal.placement.plan.Rule}, or
+ *     {@link #OPERATOR}
  * @param startedMillis since when, in milliseconds since 1970
  * @param at how far it is
  */

@@ -13,7 +13,6 @@ import io.elastickv.embedded.internal.placement.plan.Automation;
  */
 public record CatalogSettings(int replicationFactor, Automation automation, int minShards, int version) {
 
-    /** Checks the numbers. */
     public CatalogSettings {
         if (replicationFactor < 1) {
             throw new IllegalArgumentException("replicationFactor = " + replicationFactor + ": must be at least 1");

@@ -25,7 +25,6 @@ public record CatalogShard(
         ShardStamps stamps,
         List<RelievedKey> relieved) {
 
-    /** Copies the list. */
     public CatalogShard {
         relieved = List.copyOf(relieved);
     }

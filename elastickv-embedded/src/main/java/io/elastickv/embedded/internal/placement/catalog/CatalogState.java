@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One revision of the catalog: the nodes, the shards with the slots they own, the operations, the settings. Immutable.
  *
- * <p>It is kept as records in the catalog's group, by {@link CatalogKeys}; each change is one atomic batch that requires the
- * revision it was made from, and is told to the nodes as a {@link CatalogDelta}. Every revision is checked as a whole:
- * each of the 16384 slots is owned by exactly one shard, and all numbers were given out by the counters.
+ * <p>It is kept as records in the catalog's group, by {@link CatalogKeys}; each change is one atomic batch that
+ * requires the revision it was made from, and is told to the nodes as a {@link CatalogDelta}. Every revision is checked
+ * as a whole: each of the 16384 slots is owned by exactly one shard, and all numbers were given out by the counters.
  */
 public final class CatalogState {
 
@@ -128,8 +128,8 @@ public final class CatalogState {
     }
 
     /**
-     * The catalog that a cluster begins with, revision 1: a pure function of how it was formed, so that all initial members
-     * have it without agreeing on it.
+     * The catalog that a cluster begins with, revision 1: a pure function of how it was formed, so that all initial
+     * members have it without agreeing on it.
      */
     public static CatalogState initial(ClusterLayout layout) {
         Draft draft = new Draft();
@@ -338,8 +338,8 @@ public final class CatalogState {
     }
 
     /**
-     * Those of the groups that are no shards of this catalog, and that no operation of it makes or deletes: what is left of a merge,
-     * or was made by a split that was taken for undone. One that is newer than this catalog is none.
+     * Those of the groups that are no shards of this catalog, and that no operation of it makes or deletes: what is
+     * left of a merge, or was made by a split that was taken for undone. One that is newer than this catalog is none.
      */
     public Set<Integer> orphans(Set<Integer> groups) {
         Set<Integer> orphans = new TreeSet<>(groups);

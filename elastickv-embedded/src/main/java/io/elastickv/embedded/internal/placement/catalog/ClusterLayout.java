@@ -18,10 +18,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as it was formed, and who its members are now. The formation - the initial members and how the shards lay on
- * them - is a pure function of the members' identities and of two numbers, so that all initial members compute the same
- * without agreeing on anything but these. Since then nodes may have joined and left: the {@link Roster} says so as of a
- * revision of the catalog, which is where that is agreed on. Immutable.
+ * The cluster as it was formed, and who its members are now. The formation - the initial members and how the shards lay
+ * on them - is a pure function of the members' identities and of two numbers, so that all initial members compute the
+ * same without agreeing on anything but these. Since then nodes may have joined and left: the {@link Roster} says so as
+ * of a revision of the catalog, which is where that is agreed on. Immutable.
  *
  * <p>A member that lost its data directory stands in it with the one that it was formed with, and with the
  * {@link Succession}s since. These only ever become more, and two layouts of one cluster are brought together by having
@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * {@code replication=} and {@code member=name host port nodeId}, and a last line {@code crc32c=} with eight hexadecimal
  * digits over all before it. With successions (format 2) the first line is {@code elastickv-layout 2} and lines
  * {@code successor=name since nodeId} follow the members. With a roster (format 3) the first line is
- * {@code elastickv-layout 3}, and a line {@code roster=revision} and lines {@code node=name host port nodeId since} come
- * before the successors.
+ * {@code elastickv-layout 3}, and a line {@code roster=revision} and lines {@code node=name host port nodeId since}
+ * come before the successors.
  */
 public final class ClusterLayout {
 
@@ -190,8 +190,8 @@ public final class ClusterLayout {
      * With the directory {@code nodeId} in the place of the one that stood for {@code node}.
      *
      * @param millis the time, in milliseconds since 1970
-     * @throws IllegalArgumentException if the node is no member, or the directory is or was that of the node, or has the
-     *     same {@link ReplicaKey} as one that was
+     * @throws IllegalArgumentException if the node is no member, or the directory is or was that of the node, or has
+     *     the same {@link ReplicaKey} as one that was
      */
     public ClusterLayout succeeded(String node, String nodeId, long millis) {
         Member member =
@@ -319,7 +319,9 @@ public final class ClusterLayout {
         return text.toString();
     }
 
-    /** What the identity of the cluster comes from; also its text as long as nobody joined, left or lost a directory. */
+    /**
+     * What the identity of the cluster comes from; also its text as long as nobody joined, left or lost a directory.
+     */
     private String formation() {
         StringBuilder text = new StringBuilder(HEADER).append('\n');
         text.append("shards=").append(shards).append('\n');

@@ -6,10 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be done to the cluster. Each is done again without harm, by this or another node, and blocks for at most about a
- * second; what has begun then goes on and is asked for again. What was not answered may happen at any later time: a broken
- * connection may deliver it minutes later, and the log may hold it for as long. What must not happen any more is {@link #fence
- * fenced off}. Thread-safe.
+ * What can be done to the cluster. Each is done again without harm, by this or another node, and blocks for at most
+ * about a second; what has begun then goes on and is asked for again. What was not answered may happen at any later
+ * time: a broken connection may deliver it minutes later, and the log may hold it for as long. What must not happen any
+ * more is {@link #fence fenced off}. Thread-safe.
  */
 public interface Actions {
 
@@ -30,9 +30,7 @@ public interface Actions {
      */
     Answer split(int parent, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch);
 
-    /**
-     * What a shard owns, after all that was done to it before the call; null if it does not answer.
-     */
+    /** What a shard owns, after all that was done to it before the call; null if it does not answer. */
     @Nullable
     Ownership ownership(int shard);
 
@@ -55,15 +53,17 @@ public interface Actions {
      */
     Answer give(int shard, long expectedEpoch, long epoch, SlotRange piece, int to);
 
-    /** Takes in the piece that {@code from} gave away in {@code epoch}, which is the epoch of {@code shard} afterwards. */
+    /**
+     * Takes in the piece that {@code from} gave away in {@code epoch}, which is the epoch of {@code shard} afterwards.
+     */
     Answer absorb(int shard, int from, long epoch, SlotRange piece);
 
     /** Deletes the data of the piece that was given away in {@code epoch}. */
     Answer drop(int shard, long epoch);
 
     /**
-     * Sees to it that no {@link #split} and no {@link #give} that expects {@code expectedEpoch} happens to a shard any more.
-     * Done if the shard has another epoch than that one, be it because one of them has happened.
+     * Sees to it that no {@link #split} and no {@link #give} that expects {@code expectedEpoch} happens to a shard any
+     * more. Done if the shard has another epoch than that one, be it because one of them has happened.
      *
      * @param epoch its epoch afterwards if none has; it owns what it owned
      */

@@ -8,8 +8,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a step led to: the next step, the end, or nothing yet. The change of the catalog is durable before the next step is
- * taken.
+ * What a step led to: the next step, the end, or nothing yet. The change of the catalog is durable before the next step
+ * is taken.
  *
  * @param next the next step, with the numbers that it needs; null if there is none or the operation stays where it is
  * @param outcome how the operation ends; null if it does not

@@ -8,11 +8,11 @@ import io.elastickv.embedded.internal.placement.plan.PlanSettings;
  * @param planning what the planner goes by; what {@code CatalogSettings} say replaces what it says
  * @param planMillis how often is planned
  * @param stallMillis how long an operation may be without progress before it is given up
- * @param halfDoneMillis the same, from the beginning of its step, for one that is half done: as long as it takes to start nodes
- *     again. Its shards are kept from anything else for as long
+ * @param halfDoneMillis the same, from the beginning of its step, for one that is half done: as long as it takes to
+ *     start nodes again. Its shards are kept from anything else for as long
  * @param transferMillis the same for handing a leadership over, which takes a second or never happens
- * @param settleMillis how long after an unanswered change of replicas its effect may still come: none is taken for undone before;
- *     splits and merges are fenced off instead
+ * @param settleMillis how long after an unanswered change of replicas its effect may still come: none is taken for
+ *     undone before; splits and merges are fenced off instead
  * @param strayMillis how often groups are looked for that the catalog does not know
  * @param passes how many steps an operation takes in a round at most
  */

@@ -15,7 +15,6 @@ import java.util.Map;
  */
 public record DryRun(Plan shards, Plan catalog, List<CatalogOperation> running, Map<Long, String> progress) {
 
-    /** Copies the collections. */
     public DryRun {
         running = List.copyOf(running);
         progress = Map.copyOf(progress);

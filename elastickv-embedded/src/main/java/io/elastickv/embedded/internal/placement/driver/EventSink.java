@@ -3,7 +3,9 @@ package io.elastickv.embedded.internal.placement.driver;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation;
 
-/** Told what the driver decides. Called on the driver's thread, after the decision is durable; must not block or throw. */
+/**
+ * Told what the driver decides. Called on the driver's thread, after the decision is durable; must not block or throw.
+ */
 public interface EventSink {
 
     /** An operation has begun. */

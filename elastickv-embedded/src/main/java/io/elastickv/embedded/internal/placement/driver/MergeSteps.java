@@ -12,10 +12,10 @@ import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import java.util.List;
 
 /**
- * Moves the slots of the right shard into the left one, a piece at a time from the boundary on: the right one gives the piece
- * away, the left one takes it in, the right one deletes it. Between pieces both shards are whole and it may stop. From the
- * moment a piece may have been given it only goes forward: the piece is served by nobody until it is taken in. A right shard
- * that owns nothing leaves the catalog, and then its replicas are deleted.
+ * Moves the slots of the right shard into the left one, a piece at a time from the boundary on: the right one gives the
+ * piece away, the left one takes it in, the right one deletes it. Between pieces both shards are whole and it may stop.
+ * From the moment a piece may have been given it only goes forward: the piece is served by nobody until it is taken in.
+ * A right shard that owns nothing leaves the catalog, and then its replicas are deleted.
  */
 final class MergeSteps implements Steps {
 
@@ -179,8 +179,8 @@ final class MergeSteps implements Steps {
     }
 
     /**
-     * Whether it was taken in although nobody said so. The right shard, which would be asked again, may be beyond reach then:
-     * if the piece was its last one, nothing is routed to it any more.
+     * Whether it was taken in although nobody said so. The right shard, which would be asked again, may be beyond reach
+     * then: if the piece was its last one, nothing is routed to it any more.
      */
     private static boolean hasTakenIn(CatalogShard left, long epoch, SlotRange piece, Scene scene) {
         Ownership owned = scene.actions().ownership(left.id());

@@ -7,7 +7,10 @@ import java.util.Set;
 /** What is seen of the cluster: it may be a moment behind. Thread-safe; nothing blocks. */
 public interface Observations {
 
-    /** The replicas of all groups that are known of, those of {@code Catalog.GROUP} and of groups the catalog does not know included. */
+    /**
+     * The replicas of all groups that are known of, those of {@code Catalog.GROUP} and of groups the catalog does not
+     * know included.
+     */
     Map<Integer, ReplicaSet> members();
 
     /** What a new replica of a shard has to fetch, in bytes; 0 for a shard that is missing. */
@@ -17,8 +20,8 @@ public interface Observations {
     Map<String, ObservedNode> nodes();
 
     /**
-     * What all of these nodes understand, as {@link io.elastickv.embedded.internal.command.ClusterVersion} counts it; the first
-     * one as long as one of them is not heard.
+     * What all of these nodes understand, as {@link io.elastickv.embedded.internal.command.ClusterVersion} counts it;
+     * the first one as long as one of them is not heard.
      */
     int versionOf(Set<String> nodes);
 

@@ -15,7 +15,10 @@ import io.elastickv.embedded.internal.placement.plan.ReplicaState;
 import java.util.Map;
 import java.util.Set;
 
-/** Whether an operation may begin: what it is about exists, is as it was when the operation was thought of, and is not busy. */
+/**
+ * Whether an operation may begin: what it is about exists, is as it was when the operation was thought of, and is not
+ * busy.
+ */
 final class OperationChecks {
 
     private final Scene scene;

@@ -18,12 +18,10 @@ public record Ownership(
      * Slots that were given away.
      *
      * @param epoch the epoch that giving them led to
-     * @param slots the slots
      * @param to the shard that takes them in
      */
     public record Given(long epoch, SlotRange slots, int to) {}
 
-    /** Copies the list. */
     public Ownership {
         slots = List.copyOf(slots);
     }

@@ -24,14 +24,14 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Carries out what the {@link Planner} plans and what is asked for, on the node that leads the catalog's group. In rounds: it
- * takes the next step of each operation, writes down what it led to, plans, and begins new operations. What an operation
- * needs to go on is in the catalog before the step is taken that needs it, so a driver on another node goes on from there. Two
- * drivers at once are kept apart by the catalog's revision: of two changes of the same one, only one happens, and the other
- * driver begins anew with what is there.
+ * Carries out what the {@link Planner} plans and what is asked for, on the node that leads the catalog's group. In
+ * rounds: it takes the next step of each operation, writes down what it led to, plans, and begins new operations. What
+ * an operation needs to go on is in the catalog before the step is taken that needs it, so a driver on another node
+ * goes on from there. Two drivers at once are kept apart by the catalog's revision: of two changes of the same one,
+ * only one happens, and the other driver begins anew with what is there.
  *
- * <p>Not thread-safe: rounds and requests are to be called by one thread. Calls block for as long as the catalog and the
- * actions do.
+ * <p>Not thread-safe: rounds and requests are to be called by one thread. Calls block for as long as the catalog and
+ * the actions do.
  */
 public final class PlacementDriver {
 
@@ -79,7 +79,8 @@ public final class PlacementDriver {
     }
 
     /**
-     * Notes in the catalog what all members understand, once all of them run a later version; to be called every now and then.
+     * Notes in the catalog what all members understand, once all of them run a later version; to be called every now
+     * and then.
      *
      * @param now in milliseconds since 1970
      * @throws CatalogException if the catalog could not be read or changed
@@ -209,7 +210,9 @@ public final class PlacementDriver {
         return state;
     }
 
-    /** Whether an operation ended lately, or at least since this driver drives, whatever the clock of a former one says. */
+    /**
+     * Whether an operation ended lately, or at least since this driver drives, whatever the clock of a former one says.
+     */
     public boolean hasJustEnded(PastOperation operation, long now) {
         return tenure.hasJustEnded(operation, now);
     }
@@ -269,7 +272,9 @@ public final class PlacementDriver {
         }
     }
 
-    /** Takes steps until there is nothing to write down, or {@code passes} are over; only what is written down counts. */
+    /**
+     * Takes steps until there is nothing to write down, or {@code passes} are over; only what is written down counts.
+     */
     private void advance(long now, int passes) throws CatalogException {
         for (int i = 0; i < passes && !state.running().isEmpty(); i++) {
             if (i > 0) {

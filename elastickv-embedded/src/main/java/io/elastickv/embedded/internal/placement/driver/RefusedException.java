@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.placement.driver;
 
-/** What was asked for cannot be done as things are; the message says why, and what to do instead. Nothing has changed. */
+/**
+ * What was asked for cannot be done as things are; the message says why, and what to do instead. Nothing has changed.
+ */
 public final class RefusedException extends Exception {
 
     private static final long serialVersionUID = 1;

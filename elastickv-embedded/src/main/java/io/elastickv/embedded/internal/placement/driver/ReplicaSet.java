@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The replicas of a group, as its newest configuration known here says.
  *
- * @param replicas the replicas
  * @param leader the node that leads, null if none is known
  * @param version the version of the configuration
  * @param term the term of the leader
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 public record ReplicaSet(
         List<ReplicaState> replicas, @Nullable String leader, long version, long term) {
 
-    /** Copies the list. */
     public ReplicaSet {
         replicas = List.copyOf(replicas);
     }

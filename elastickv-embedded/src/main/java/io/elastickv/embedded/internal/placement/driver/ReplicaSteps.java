@@ -11,8 +11,8 @@ import io.elastickv.embedded.internal.placement.plan.Operation.OfReplicas;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
 
 /**
- * Adds, removes, moves and replaces replicas: always adds before it removes, and hands the leadership over before it removes
- * a leader. Until the new replica votes it can be taken back; from then on it goes forward.
+ * Adds, removes, moves and replaces replicas: always adds before it removes, and hands the leadership over before it
+ * removes a leader. Until the new replica votes it can be taken back; from then on it goes forward.
  */
 final class ReplicaSteps implements Steps {
 

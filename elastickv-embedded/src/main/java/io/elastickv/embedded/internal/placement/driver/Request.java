@@ -37,8 +37,8 @@ public sealed interface Request {
     /**
      * A shard shall take in the one whose slots follow its own.
      *
-     * @param right that one, as the asker knows it: so that asking again does not merge the next one too; {@link
-     *     CatalogOperation#NO_SHARD} for whichever it is
+     * @param right that one, as the asker knows it: so that asking again does not merge the next one too;
+     *     {@link CatalogOperation#NO_SHARD} for whichever it is
      */
     record Merge(int left, int right) implements Request {
 

@@ -39,8 +39,8 @@ final class RequestHandler {
     }
 
     /**
-     * The operation that has begun already, or has done it, because of the same request: whoever got no answer asks again,
-     * and must neither be refused nor have it done twice.
+     * The operation that has begun already, or has done it, because of the same request: whoever got no answer asks
+     * again, and must neither be refused nor have it done twice.
      *
      * @return its number; 0 if there is none
      */

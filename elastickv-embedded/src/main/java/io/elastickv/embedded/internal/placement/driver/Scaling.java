@@ -11,9 +11,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Decides how many nodes there should be: a pure function of the policy, the nodes, the time, and what was the case before,
- * which it gives back to be given to the next decision. The utilisation must be too high, or too low, without a break for a
- * while; and there is a gap between the two, so that neither decision leads to the other one.
+ * Decides how many nodes there should be: a pure function of the policy, the nodes, the time, and what was the case
+ * before, which it gives back to be given to the next decision. The utilisation must be too high, or too low, without a
+ * break for a while; and there is a gap between the two, so that neither decision leads to the other one.
  */
 public final class Scaling {
 
@@ -54,7 +54,6 @@ public final class Scaling {
      */
     public record Decision(int add, List<String> remove, String reason, Memory memory) {
 
-        /** Copies the list. */
         public Decision {
             remove = List.copyOf(remove);
         }
@@ -184,7 +183,10 @@ public final class Scaling {
                 new Memory(Memory.NOT, Memory.NOT, now, before.askedMillis()));
     }
 
-    /** From the zone with the most nodes the one that came last, and of those that came together the one with the least to do. */
+    /**
+     * From the zone with the most nodes the one that came last, and of those that came together the one with the least
+     * to do.
+     */
     private List<String> leaving(int count) {
         List<Node> staying = new ArrayList<>(active);
         List<String> leaving = new ArrayList<>();

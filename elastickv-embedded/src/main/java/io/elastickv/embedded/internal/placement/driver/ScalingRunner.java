@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out what {@link Scaling} decides, on the node that leads the catalog: asks the application for nodes, drains those that
- * are too many, and tells the application when they may go. Used by the driver's thread; the application is called elsewhere.
+ * Carries out what {@link Scaling} decides, on the node that leads the catalog: asks the application for nodes, drains
+ * those that are too many, and tells the application when they may go. Used by the driver's thread; the application is
+ * called elsewhere.
  */
 public final class ScalingRunner {
 

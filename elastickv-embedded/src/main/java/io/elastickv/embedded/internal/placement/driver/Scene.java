@@ -2,10 +2,8 @@ package io.elastickv.embedded.internal.placement.driver;
 
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
-import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
-import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
 import java.util.List;
 import java.util.Map;
@@ -31,12 +29,6 @@ record Scene(
     boolean isUp(String node) {
         ObservedNode seen = nodes.get(node);
         return seen != null && seen.up();
-    }
-
-    /** Whether the node may be given something: it is up and meant to stay. */
-    boolean isActive(String node) {
-        CatalogNode known = catalog.nodes().get(node);
-        return known != null && known.lifecycle() == NodeState.Lifecycle.ACTIVE && isUp(node);
     }
 
     /** Who leads a group, as far as it is seen. */

@@ -13,10 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Takes a run of slots out of a shard. As a shard's log can only give away what is behind some slot, that is at most two
- * splits: behind the run, then before it. The number and the epoch of the shard that a split makes are written down before
- * it, so whoever comes later makes the same one or sees that it is made. Then the shard that has the run, which is the old
- * one if the run was at its beginning, is handed to its leader.
+ * Takes a run of slots out of a shard. As a shard's log can only give away what is behind some slot, that is at most
+ * two splits: behind the run, then before it. The number and the epoch of the shard that a split makes are written down
+ * before it, so whoever comes later makes the same one or sees that it is made. Then the shard that has the run, which
+ * is the old one if the run was at its beginning, is handed to its leader.
  */
 final class SplitSteps implements Steps {
 

@@ -8,8 +8,8 @@ import io.elastickv.embedded.internal.placement.plan.Operation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps of one kind of operation. They remember nothing: what a step needs is in the operation's record, so any driver
- * goes on from there; and taking a step twice does no harm.
+ * The steps of one kind of operation. They remember nothing: what a step needs is in the operation's record, so any
+ * driver goes on from there; and taking a step twice does no harm.
  */
 public interface Steps {
 
@@ -23,15 +23,16 @@ public interface Steps {
     Advance giveUp(CatalogOperation operation, Scene scene, Attempt attempt, String why);
 
     /**
-     * Whether a part of it has happened, so that it would end neither as done nor as undone if it were given up where it is. It
-     * waits for nodes that may just be started again, see {@link DriverSettings#halfDoneMillis}.
+     * Whether a part of it has happened, so that it would end neither as done nor as undone if it were given up where
+     * it is. It waits for nodes that may just be started again, see {@link DriverSettings#halfDoneMillis}.
      */
     default boolean isHalfDone(CatalogOperation operation) {
         return false;
     }
 
     /**
-     * Lets a change never happen that was asked of a shard, unless it has: the shard is in another epoch then, with all its slots.
+     * Lets a change never happen that was asked of a shard, unless it has: the shard is in another epoch then, with all
+     * its slots.
      *
      * @param epoch the shard's epoch after the change
      * @return the shard as it is then; null if the change has happened, or that is not known yet
@@ -49,7 +50,10 @@ public interface Steps {
                 : null;
     }
 
-    /** Why an operation was given up that is found to be: by this driver, which was not told so in time, or by an earlier one. */
+    /**
+     * Why an operation was given up that is found to be: by this driver, which was not told so in time, or by an
+     * earlier one.
+     */
     static String whyFenced(CatalogOperation operation) {
         String note = operation.at().note();
         return note.isEmpty() ? "an earlier driver has given it up" : note;

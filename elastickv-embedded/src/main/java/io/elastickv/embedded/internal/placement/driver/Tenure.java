@@ -10,9 +10,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The time for which nobody but one driver has written the catalog, and how it reads the stamps that it found in the catalog. They are of clocks that may be wrong
- * by hours, so they are never compared with its own: what was written shortly before the last revision that it found counts as
- * having happened so long before it began. Immutable.
+ * The time for which nobody but one driver has written the catalog, and how it reads the stamps that it found in the
+ * catalog. They are of clocks that may be wrong by hours, so they are never compared with its own: what was written
+ * shortly before the last revision that it found counts as having happened so long before it began. Immutable.
  */
 final class Tenure {
 
@@ -62,7 +62,10 @@ final class Tenure {
         return foundStamps.contains(stampMillis) ? translate(stampMillis) : stampMillis;
     }
 
-    /** Since when an operation is at its step, as far as this driver has seen it: it gives nothing up for the time before. */
+    /**
+     * Since when an operation is at its step, as far as this driver has seen it: it gives nothing up for the time
+     * before.
+     */
     long seenSince(CatalogOperation operation) {
         long stamp = operation.at().sinceMillis();
         return foundStamps.contains(stamp) ? sinceMillis : stamp;

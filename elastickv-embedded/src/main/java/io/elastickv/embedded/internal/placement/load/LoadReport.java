@@ -14,7 +14,6 @@ import java.util.List;
  */
 public record LoadReport(String node, long wallMillis, long freeBytes, double utilization, List<Replica> replicas) {
 
-    /** Copies the list. */
     public LoadReport {
         replicas = List.copyOf(replicas);
     }

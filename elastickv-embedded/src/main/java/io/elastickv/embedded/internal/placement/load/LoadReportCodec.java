@@ -10,19 +10,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A {@link LoadReport} as bytes: a version, then varints. Rates are in hundredths, those of slots in tenths; a slot is the
- * distance to the one before. A slot with less than a tenth of an operation per second is left out, so a report is as long as
- * its node is busy: 50 KB for one that has load on 10,000 slots.
+ * A {@link LoadReport} as bytes: a version, then varints. Rates are in hundredths, those of slots in tenths; a slot is
+ * the distance to the one before. A slot with less than a tenth of an operation per second is left out, so a report is
+ * as long as its node is busy: 50 KB for one that has load on 10,000 slots.
  *
- * <p>Version 1 reads two bits of a replica's flags, and nothing behind the last replica. The other six bits say how much of the
- * node's capacity is in use, of each replica the same: so nodes that know nothing of it read what they always did.
+ * <p>Version 1 reads two bits of a replica's flags, and nothing behind the last replica. The other six bits say how
+ * much of the node's capacity is in use, of each replica the same: so nodes that know nothing of it read what they
+ * always did.
  */
 public final class LoadReportCodec {
 
     private static final int VERSION = 1;
     private static final int LEADS = 1;
     private static final int CAUGHT_UP = 2;
-    /** Where in the flags the use of the capacity is: 0 if unknown, otherwise 1 and how many of {@link #USE_STEPS} it is. */
+    /**
+     * Where in the flags the use of the capacity is: 0 if unknown, otherwise 1 and how many of {@link #USE_STEPS} it
+     * is.
+     */
     private static final int USE_SHIFT = 2;
 
     private static final int USE_STEPS = 62;

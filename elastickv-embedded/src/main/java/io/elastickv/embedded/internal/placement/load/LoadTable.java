@@ -15,13 +15,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all nodes say of their loads, put together. Kept where the driver is; a new one knows everything again as soon as each
- * node has reported once, but for how long shards have been cold. Whatever a silent node said last counts until it is
- * forgotten. Thread-safe. It reads no clock.
+ * What all nodes say of their loads, put together. Kept where the driver is; a new one knows everything again as soon
+ * as each node has reported once, but for how long shards have been cold. Whatever a silent node said last counts until
+ * it is forgotten. Thread-safe. It reads no clock.
  */
 public final class LoadTable {
 
-    /** A node that missed so many reports in a row has something to do with its silence; what it said is not true any more. */
+    /**
+     * A node that missed so many reports in a row has something to do with its silence; what it said is not true any
+     * more.
+     */
     public static final long SILENT_MILLIS = 5_000;
 
     private static final int VERSION = 1;
@@ -151,7 +154,10 @@ public final class LoadTable {
         return heard == null ? Long.MAX_VALUE : heard.report.freeBytes();
     }
 
-    /** Whether the replica of {@code shard} on {@code node} says that it has all but the newest; null if it says nothing. */
+    /**
+     * Whether the replica of {@code shard} on {@code node} says that it has all but the newest; null if it says
+     * nothing.
+     */
     public synchronized @Nullable Boolean caughtUp(String node, int shard, long nowMillis) {
         forgetSilent(nowMillis);
         Heard heard = byNode.get(node);
@@ -193,7 +199,8 @@ public final class LoadTable {
     }
 
     /**
-     * A book with the reports that {@link #encode} gave, for figures, not for plans: it does not know since when shards are cold.
+     * A book with the reports that {@link #encode} gave, for figures, not for plans: it does not know since when shards
+     * are cold.
      *
      * @param nowMillis by the clock that calls of the new book go by
      * @throws IllegalArgumentException if it is damaged or of another version

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the reports of all its replicas say of a shard: reads are the sum of what each served; writes, which all of them
- * applied, are those of the replica that has the middle one of all figures. One that has just caught up has applied in a second
- * what others had in minutes, and may lead already.
+ * applied, are those of the replica that has the middle one of all figures. One that has just caught up has applied in
+ * a second what others had in minutes, and may lead already.
  *
  * @param shard its number
  * @param leader the node that leads it, null if none says so

@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.placement.plan;
 
 /**
  * Empties nodes that are to leave, so that no request fails: first all leaderships are handed over, which costs nothing
- * and takes the node out of the callers' way; then its replicas move, each only while its shard has a quorum; then the node
- * is told that it may go. A shard that nobody else could lead moves with its leadership, last.
+ * and takes the node out of the callers' way; then its replicas move, each only while its shard has a quorum; then the
+ * node is told that it may go. A shard that nobody else could lead moves with its leadership, last.
  */
 final class DrainRule {
 

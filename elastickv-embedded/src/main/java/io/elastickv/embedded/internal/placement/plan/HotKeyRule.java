@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.placement.plan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key that carries nearly all of a hot shard is relieved: its slot cannot be divided, so a split would only move it. Its
- * relief ends when its share has clearly fallen or the shard is no longer hot.
+ * A key that carries nearly all of a hot shard is relieved: its slot cannot be divided, so a split would only move it.
+ * Its relief ends when its share has clearly fallen or the shard is no longer hot.
  */
 final class HotKeyRule {
 

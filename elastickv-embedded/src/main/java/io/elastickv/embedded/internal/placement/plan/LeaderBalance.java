@@ -6,20 +6,21 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Spreads the leaders, the cheapest way to move load as no data moves. First nodes that are overloaded as a whole hand over
- * to nodes that are not; then leaders return to where they are preferred; then what nodes lead is made even within a tighter
- * band, over a longer time, as far as no node's whole load suffers. Without load the leaders are counted. Where load is no reason to do
- * anything (see {@link Shortage}), nodes that lead much less than their part of the slots are given it, as new ones are.
+ * Spreads the leaders, the cheapest way to move load as no data moves. First nodes that are overloaded as a whole hand
+ * over to nodes that are not; then leaders return to where they are preferred; then what nodes lead is made even within
+ * a tighter band, over a longer time, as far as no node's whole load suffers. Without load the leaders are counted.
+ * Where load is no reason to do anything (see {@link Shortage}), nodes that lead much less than their part of the slots
+ * are given it, as new ones are.
  *
- * <p>A transfer is planned only if it leaves the higher one of its two nodes clearly lower, so each one lowers the sum of
- * the squares, and there cannot be a cycle of them under an unchanged load.
+ * <p>A transfer is planned only if it leaves the higher one of its two nodes clearly lower, so each one lowers the sum
+ * of the squares, and there cannot be a cycle of them under an unchanged load.
  */
 final class LeaderBalance {
 
     private static final Rule RULE = Rule.LEADER_BALANCE;
     /**
-     * What a transfer has to gain of what it moves. Where shards are few, no spread of them is within the narrow band, and one
-     * that is hardly better than another shall not be gone for because of the noise.
+     * What a transfer has to gain of what it moves. Where shards are few, no spread of them is within the narrow band,
+     * and one that is hardly better than another shall not be gone for because of the noise.
      */
     private static final double LEAST_PART = 0.5;
 
@@ -171,7 +172,10 @@ final class LeaderBalance {
         }
     }
 
-    /** A node that leads much less than its part of the slots gets some; others keep what they lead, however uneven that is. */
+    /**
+     * A node that leads much less than its part of the slots gets some; others keep what they lead, however uneven that
+     * is.
+     */
     private void giveEachItsSlots() {
         double[] slots = new double[shards.size];
         Arrays.setAll(slots, s -> shards.state(s).slotCount());
@@ -191,8 +195,8 @@ final class LeaderBalance {
     }
 
     /**
-     * Much less than the mean of what the node leads, or carries for each replica: moving such ones changes nothing but their
-     * callers' routes. The latter matters for a node that follows a hot shard and leads only idle ones.
+     * Much less than the mean of what the node leads, or carries for each replica: moving such ones changes nothing but
+     * their callers' routes. The latter matters for a node that follows a hot shard and leads only idle ones.
      */
     private double worthwhile(Measure measure, int node) {
         double sum = 0;
@@ -313,7 +317,9 @@ final class LeaderBalance {
         add(bestShard, bestTo, figures);
     }
 
-    /** After an election the leader may be anywhere: the spread that was planned comes back, if there is room for it. */
+    /**
+     * After an election the leader may be anywhere: the spread that was planned comes back, if there is room for it.
+     */
     private void returnToPreferred() {
         for (int s = 0; s < shards.size; s++) {
             String preferred = shards.state(s).preferredLeader();

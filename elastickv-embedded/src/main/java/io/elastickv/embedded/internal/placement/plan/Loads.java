@@ -6,15 +6,14 @@ import java.util.Map;
  * The loads of all shards, and what they leave of the nodes' capacity.
  *
  * @param byShard by the shard's number; a shard that is missing has no load
- * @param useByNode by the node's name, which part of its capacity is in use, from 0 to 1, or NaN if it does not say so; a node that
- *     is missing was not heard of late, unless all are
+ * @param useByNode by the node's name, which part of its capacity is in use, from 0 to 1, or NaN if it does not say so;
+ *     a node that is missing was not heard of late, unless all are
  */
 public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNode) {
 
     /** Nothing has any load. */
     public static final Loads NONE = new Loads(Map.of());
 
-    /** Copies the maps. */
     public Loads {
         byShard = Map.copyOf(byShard);
         useByNode = Map.copyOf(useByNode);

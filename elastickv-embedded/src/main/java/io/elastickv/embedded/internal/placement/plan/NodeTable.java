@@ -6,7 +6,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The nodes in columns, by name: index 0 has the first name. A node that the catalog does not know is {@link #UNKNOWN}. */
+/**
+ * The nodes in columns, by name: index 0 has the first name. A node that the catalog does not know is {@link #UNKNOWN}.
+ */
 final class NodeTable {
 
     static final int UNKNOWN = -1;

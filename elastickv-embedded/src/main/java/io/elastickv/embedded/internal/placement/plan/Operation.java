@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something to be done to the placement. Each may take several steps, can be resumed after any of them, does nothing if it
- * is done already, and is given up if the shard's epoch is not the one it was planned for.
+ * Something to be done to the placement. Each may take several steps, can be resumed after any of them, does nothing if
+ * it is done already, and is given up if the shard's epoch is not the one it was planned for.
  */
 public sealed interface Operation extends Writable {
 
@@ -129,8 +129,8 @@ public sealed interface Operation extends Writable {
     }
 
     /**
-     * Adds a replica on {@code to} and, once it votes, removes the one on {@code from}. If that one leads then, it hands
-     * over to {@code to} first.
+     * Adds a replica on {@code to} and, once it votes, removes the one on {@code from}. If that one leads then, it
+     * hands over to {@code to} first.
      */
     record MoveReplica(int shard, long epoch, String from, String to) implements OfReplicas {
         @Override
@@ -209,8 +209,9 @@ public sealed interface Operation extends Writable {
      * Makes a new shard of some of the slots, on the same nodes, by one entry of the log.
      *
      * @param childSlots what the new shard owns; the old one keeps the rest
-     * @param childLeader the preferred leader of the new shard, to which it is handed over at once: a split alone relieves
-     *     nothing. Null if there is no other replica that could lead it; then a move of a replica has to follow
+     * @param childLeader the preferred leader of the new shard, to which it is handed over at once: a split alone
+     *     relieves nothing. Null if there is no other replica that could lead it; then a move of a replica has to
+     *     follow
      */
     record SplitShard(
             int shard,
@@ -218,7 +219,6 @@ public sealed interface Operation extends Writable {
             List<SlotRange> childSlots,
             @Nullable String childLeader) implements OfShard {
 
-        /** Copies the list. */
         public SplitShard {
             childSlots = List.copyOf(childSlots);
         }
@@ -249,7 +249,9 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** Makes one shard of two with adjacent slots, the same replicas and the same leader; {@code right} ceases to be. */
+    /**
+     * Makes one shard of two with adjacent slots, the same replicas and the same leader; {@code right} ceases to be.
+     */
     record MergeShards(int shard, long epoch, int right, long rightEpoch) implements OfShard {
         @Override
         public Kind kind() {

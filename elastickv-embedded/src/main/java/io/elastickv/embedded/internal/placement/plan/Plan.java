@@ -11,7 +11,6 @@ import java.util.List;
  */
 public record Plan(List<Step> operations, List<NotDone> notDone, String summary) {
 
-    /** Copies the lists. */
     public Plan {
         operations = List.copyOf(operations);
         notDone = List.copyOf(notDone);

@@ -66,8 +66,9 @@ public record PlanSettings(
      * @param movesInPerNode of these, towards one node
      * @param movesOutPerNode of these, served by one node: the shard's leader
      * @param bytesInFlight of these, bytes to be fetched; a single one may be larger
-     * @param transfersPerNodeAndMinute for each active node, how many transfers there may be in a minute before transfers
-     *     for the sake of balance have to wait: the bound for loads that change faster than they can be followed
+     * @param transfersPerNodeAndMinute for each active node, how many transfers there may be in a minute before
+     *     transfers for the sake of balance have to wait: the bound for loads that change faster than they can be
+     *     followed
      */
     public record Budgets(
             int operations,
@@ -96,8 +97,8 @@ public record PlanSettings(
      * @param leaderStop the same as {@code stop} for what nodes lead
      * @param scarce a node with this part of its capacity in use is short of it: what comes waits for its turn then for
      *     several times as long as it takes, and soon much longer
-     * @param room a node with at most this part in use can take load from one that is short. The gap keeps nodes that share a
-     *     machine, and see the same of it at different moments, from relieving each other
+     * @param room a node with at most this part in use can take load from one that is short. The gap keeps nodes that
+     *     share a machine, and see the same of it at different moments, from relieving each other
      */
     public record Balance(
             double start, double stop, double gain, double leaderStart, double leaderStop, double scarce, double room) {

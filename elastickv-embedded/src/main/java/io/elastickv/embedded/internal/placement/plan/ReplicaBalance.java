@@ -5,9 +5,10 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Moves replicas from nodes that have too much to nodes that have too little: by load, and then by count those that have
- * next to none. As data is moved, only what the load over a longer time says as well is done. Of the moves that help, the one that helps most per byte is taken. Moves keep the zones as they are or make
- * them more even, start from whole shards, and follow the same rule against cycles as {@link LeaderBalance}.
+ * Moves replicas from nodes that have too much to nodes that have too little: by load, and then by count those that
+ * have next to none. As data is moved, only what the load over a longer time says as well is done. Of the moves that
+ * help, the one that helps most per byte is taken. Moves keep the zones as they are or make them more even, start from
+ * whole shards, and follow the same rule against cycles as {@link LeaderBalance}.
  */
 final class ReplicaBalance {
 

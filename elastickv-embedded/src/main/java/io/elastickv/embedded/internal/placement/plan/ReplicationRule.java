@@ -5,10 +5,10 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Keeps each shard at its number of replicas: replaces those on nodes that are gone, adds where there are too few, removes
- * where there are too many, finishes or clears away learners that an operation left behind. A replica on a node that has
- * not been down for the grace period counts as one, so a restart moves nothing. New replicas vote before old ones go. The
- * shards with the fewest voters to spare come first.
+ * Keeps each shard at its number of replicas: replaces those on nodes that are gone, adds where there are too few,
+ * removes where there are too many, finishes or clears away learners that an operation left behind. A replica on a node
+ * that has not been down for the grace period counts as one, so a restart moves nothing. New replicas vote before old
+ * ones go. The shards with the fewest voters to spare come first.
  */
 final class ReplicationRule {
 
@@ -155,7 +155,9 @@ final class ReplicationRule {
                         + Descriptions.bytes(shards.state(shard).sizeBytes()));
     }
 
-    /** Removes the one that is worth least: on a node that does not answer, drains, shares its zone, has the most to do. */
+    /**
+     * Removes the one that is worth least: on a node that does not answer, drains, shares its zone, has the most to do.
+     */
     private void removeOneOf(int shard, int present) {
         int worst = -1;
         double worth = Double.MAX_VALUE;

@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of decisions: the cluster as it is expected to be once all that is running or planned is done, and the plan so
- * far. Each operation that is added changes what the later rules see, so no two of them solve the same problem.
+ * One round of decisions: the cluster as it is expected to be once all that is running or planned is done, and the plan
+ * so far. Each operation that is added changes what the later rules see, so no two of them solve the same problem.
  */
 final class Round {
 
@@ -116,16 +116,16 @@ final class Round {
     }
 
     /**
-     * Whether a node may be given so much where load is no reason to move anything: with no more than the mean it is not among
-     * those that would have to give it back as soon as they are short.
+     * Whether a node may be given so much where load is no reason to move anything: with no more than the mean it is
+     * not among those that would have to give it back as soon as they are short.
      */
     boolean bears(int node, double cost) {
         return nodes.load[node] + cost <= meanLoad;
     }
 
     /**
-     * Whether the evenness of what is led may cost a node so much and spare another one: that leaves both sides well within
-     * what the whole's balance puts up with, which would take back at once what was given.
+     * Whether the evenness of what is led may cost a node so much and spare another one: that leaves both sides well
+     * within what the whole's balance puts up with, which would take back at once what was given.
      */
     boolean sparesWhole(double leadCost, int from, int to) {
         PlanSettings.Balance balance = settings.balance();

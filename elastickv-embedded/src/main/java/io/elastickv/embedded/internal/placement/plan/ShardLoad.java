@@ -3,7 +3,8 @@ package io.elastickv.embedded.internal.placement.plan;
 import java.util.List;
 
 /**
- * The load of a shard: exponentially weighted means of one-second windows, over some seconds unless something else is said.
+ * The load of a shard: exponentially weighted means of one-second windows, over some seconds unless something else is
+ * said.
  *
  * @param opsPerSecond operations, reads and writes
  * @param steadyOpsPerSecond the same over about half a minute: what is dear to correct is only done where both agree
@@ -31,7 +32,6 @@ public record ShardLoad(
     /** Of a shard without load of which nothing else is known. */
     public static final ShardLoad NONE = new ShardLoad(0, 0, 0, 0, 0, SlotLoads.UNKNOWN, List.of(), NOT_COLD);
 
-    /** Copies the list. */
     public ShardLoad {
         hotKeys = List.copyOf(hotKeys);
     }

@@ -20,8 +20,8 @@ public record ShardStamps(
     public static final ShardStamps NONE = new ShardStamps(NEVER, NEVER, NEVER, NEVER, NEVER);
 
     /**
-     * Whether so much time has passed since a stamp. One that is as far in the future is of a node whose clock was wrong, and counts
-     * for nothing.
+     * Whether so much time has passed since a stamp. One that is as far in the future is of a node whose clock was
+     * wrong, and counts for nothing.
      */
     static boolean hasPassed(long stampMillis, long nowMillis, long millis) {
         return Math.abs(nowMillis - stampMillis) >= millis;

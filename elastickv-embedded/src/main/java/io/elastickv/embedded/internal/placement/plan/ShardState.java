@@ -29,7 +29,6 @@ public record ShardState(
         List<RelievedKey> relieved,
         ShardStamps stamps) {
 
-    /** Copies the lists. */
     public ShardState {
         slots = List.copyOf(slots);
         replicas = List.copyOf(replicas);

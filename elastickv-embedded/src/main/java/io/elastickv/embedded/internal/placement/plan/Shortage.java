@@ -1,19 +1,20 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Whether anything is to be gained from spreading load. Each split, and each node more that takes part, makes the batches
- * smaller in which operations are written, sent and applied, so that all of them cost more. That pays only for a node that has no
- * processor left while another one has; how large its part of the operations is says nothing about that.
+ * Whether anything is to be gained from spreading load. Each split, and each node more that takes part, makes the
+ * batches smaller in which operations are written, sent and applied, so that all of them cost more. That pays only for
+ * a node that has no processor left while another one has; how large its part of the operations is says nothing about
+ * that.
  *
- * <p>Only shards of a node that is short are split. Whole ones may then move between any nodes, as others may have to make way first:
- * the zones of a shard, for example, may leave it only nodes that have something to do already.
+ * <p>Only shards of a node that is short are split. Whole ones may then move between any nodes, as others may have to
+ * make way first: the zones of a shard, for example, may leave it only nodes that have something to do already.
  *
- * <p>A node that does not say how much of its capacity is in use is taken for one that is short, and for one that has room:
- * then its part of the load decides alone. One that was not heard yet, as a driver that has just begun does not hear all at once, is
- * neither.
+ * <p>A node that does not say how much of its capacity is in use is taken for one that is short, and for one that has
+ * room: then its part of the load decides alone. One that was not heard yet, as a driver that has just begun does not
+ * hear all at once, is neither.
  *
- * <p>Where no shard stands out, loads are as uneven as slots are spread. To even that out is not done for the load: it gives
- * each node its part, a new one too, and does not depend on any shortage.
+ * <p>Where no shard stands out, loads are as uneven as slots are spread. To even that out is not done for the load: it
+ * gives each node its part, a new one too, and does not depend on any shortage.
  */
 final class Shortage {
 
@@ -44,14 +45,17 @@ final class Shortage {
             int others = open - (room[n] && nodes.active[n] ? 1 : 0);
             reason[n] = bySlots || (loads.isHeard(nodes.name(n)) && !(use[n] < scarce) && others > 0);
             // With no more than the mean a node is short because of something else, which stays. Where nodes do not say
-            // what they use,
-            // what they lead is made even within a narrow band, so any of them with a usual load is a reason.
+            // what they use, what they lead is made even within a narrow band, so any of them with a usual load is a
+            // reason.
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;
     }
 
-    /** Whether no shard has much more than its slots' part of the load, nor more than a node's; quick and steady loads have to agree. */
+    /**
+     * Whether no shard has much more than its slots' part of the load, nor more than a node's; quick and steady loads
+     * have to agree.
+     */
     private static boolean isSpreadBySlots(ShardTable shards, int activeCount) {
         double slots = 0;
         double ops = 0;

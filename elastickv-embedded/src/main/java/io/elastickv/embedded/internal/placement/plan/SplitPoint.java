@@ -6,12 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where to split a shard. A slot with more than half of the load becomes a shard of its own. Otherwise the prefix sums of
- * the slots' loads, in the order of the slots, give the cut with the most even halves; if no cut is even enough, because a
- * heavy slot lies across the middle, a window of the slots is taken out instead and the old shard keeps both ends.
+ * Where to split a shard. A slot with more than half of the load becomes a shard of its own. Otherwise the prefix sums
+ * of the slots' loads, in the order of the slots, give the cut with the most even halves; if no cut is even enough,
+ * because a heavy slot lies across the middle, a window of the slots is taken out instead and the old shard keeps both
+ * ends.
  *
- * <p>A cut between two of the storage's buckets is preferred to one that is little more even: whole buckets are handed over
- * as they are, while the entries of one that is cut have to be moved afterwards, on the loop that serves callers.
+ * <p>A cut between two of the storage's buckets is preferred to one that is little more even: whole buckets are handed
+ * over as they are, while the entries of one that is cut have to be moved afterwards, on the loop that serves callers.
  *
  * @param childSlots what the new shard gets
  * @param part its part of the load, 0 to 1
@@ -82,7 +83,8 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * The last slots, with about {@code part} of the load, 0 to 1; null if no cut is near it, or nothing is known of the slots.
+     * The last slots, with about {@code part} of the load, 0 to 1; null if no cut is near it, or nothing is known of
+     * the slots.
      */
     static @Nullable SplitPoint tail(List<SlotRange> slots, SlotLoads loads, double part) {
         int[] slot = flatten(slots);

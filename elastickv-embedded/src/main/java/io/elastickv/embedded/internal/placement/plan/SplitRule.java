@@ -1,20 +1,26 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Splits what is too hot or too large. A shard is too hot if its leader's node is overloaded and either no node at all could
- * carry it or nothing but smaller pieces could be handed on: whole shards are transferred first, by the
- * {@link LeaderBalance}, and what a transfer solves is not split. The new shard is handed at once to the replica whose node
- * has the least to do. Load alone overloads no node: it has to be short of capacity (see {@link Shortage}).
+ * Splits what is too hot or too large. A shard is too hot if its leader's node is overloaded and either no node at all
+ * could carry it or nothing but smaller pieces could be handed on: whole shards are transferred first, by the
+ * {@link LeaderBalance}, and what a transfer solves is not split. The new shard is handed at once to the replica whose
+ * node has the least to do. Load alone overloads no node: it has to be short of capacity (see {@link Shortage}).
  *
- * <p>Where nodes lead few shards each, whole ones cannot be spread evenly: once nothing else is left to do, a piece of one
- * makes up for the difference.
+ * <p>Where nodes lead few shards each, whole ones cannot be spread evenly: once nothing else is left to do, a piece of
+ * one makes up for the difference.
  */
 final class SplitRule {
 
     private static final Rule RULE = Rule.SPLIT;
-    /** A difference of which the half is at least this part of a shard is one that the {@link LeaderBalance} takes care of. */
+    /**
+     * A difference of which the half is at least this part of a shard is one that the {@link LeaderBalance} takes care
+     * of.
+     */
     private static final double LEAST_FOR_TRANSFER = 0.75;
-    /** What is led is worth a split only if it is at least this part of all load: with relieved keys it may be next to nothing. */
+    /**
+     * What is led is worth a split only if it is at least this part of all load: with relieved keys it may be next to
+     * nothing.
+     */
     private static final double LEAST_LED = 0.25;
 
     private final Round round;
@@ -152,7 +158,9 @@ final class SplitRule {
         split(shard, point, heir(shard, point.part(), true), why);
     }
 
-    /** Takes half of the difference off the node that leads most, by a piece of a shard for the node of another replica. */
+    /**
+     * Takes half of the difference off the node that leads most, by a piece of a shard for the node of another replica.
+     */
     private void splitForEvenness() {
         double mean = nodes.mean(nodes.steadyLead);
         int high = nodes.highest(nodes.steadyLead);
@@ -257,7 +265,9 @@ final class SplitRule {
                 why + (to == NodeTable.UNKNOWN ? "" : " and is handed to " + nodes.name(to)));
     }
 
-    /** Whom to hand the new shard to: the least loaded one, unless it would have more than the leader's node has now. */
+    /**
+     * Whom to hand the new shard to: the least loaded one, unless it would have more than the leader's node has now.
+     */
     private int heir(int shard, double part, boolean forLoad) {
         int leader = shards.leader[shard];
         int best = NodeTable.UNKNOWN;

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Spreads the replicas of each shard over the zones: one is moved if that makes two zones more even, that is if its zone
- * has at least two more of the shard's replicas than another one with a node that can take it.
+ * Spreads the replicas of each shard over the zones: one is moved if that makes two zones more even, that is if its
+ * zone has at least two more of the shard's replicas than another one with a node that can take it.
  */
 final class ZoneRule {
 
@@ -59,7 +59,9 @@ final class ZoneRule {
                         + targets.inZone(shard, nodes.zone[to], NodeTable.UNKNOWN));
     }
 
-    /** The replica's node in the zone with the most replicas: not the leader if possible, and the one with most to do. */
+    /**
+     * The replica's node in the zone with the most replicas: not the leader if possible, and the one with most to do.
+     */
     private int crowded(int shard) {
         int best = NodeTable.UNKNOWN;
         double worst = -1;

@@ -7,19 +7,19 @@ import java.util.List;
  * The votes given to a candidate, and whether they elect it.
  *
  * <p>A majority is needed in any case, so that a term has one leader. That the leader has everything that was committed
- * follows in Raft from the majority's memory: one of them has acknowledged the entry, still has it, and votes for nobody
- * without it (Ongaro, 3.6.3). A voter that has lost its memory is no such witness for the terms that it may have forgotten,
- * and votes only if its operator accepts that the group goes on without what nobody has any more. So for each of those terms
- * one of two must hold:
+ * follows in Raft from the majority's memory: one of them has acknowledged the entry, still has it, and votes for
+ * nobody without it (Ongaro, 3.6.3). A voter that has lost its memory is no such witness for the terms that it may have
+ * forgotten, and votes only if its operator accepts that the group goes on without what nobody has any more. So for
+ * each of those terms one of two must hold:
  *
  * <ul>
  *   <li>a majority of the voters, among those that vote for the candidate, remembers it; or
- *   <li>so many of them have forgotten it that no majority can remember it, whoever else may come. Then what is missing is
- *       lost, and the group goes on from the candidate's log.
+ *   <li>so many of them have forgotten it that no majority can remember it, whoever else may come. Then what is missing
+ *       is lost, and the group goes on from the candidate's log.
  * </ul>
  *
- * <p>Terms before that of the candidate's last entry do not count: the leader that proposed this entry was elected by the
- * same rule, had everything of earlier terms, and so has whoever has its entry.
+ * <p>Terms before that of the candidate's last entry do not count: the leader that proposed this entry was elected by
+ * the same rule, had everything of earlier terms, and so has whoever has its entry.
  */
 final class Ballot {
 

@@ -10,14 +10,14 @@ import java.util.Set;
 
 /**
  * The members of a group (Ongaro, chapter 4): voters, and learners, which get the log but count in no majority (4.2.1).
- * It changes by one member at a time, so the majorities of a configuration and of the one before always have a member in
- * common (4.1). Immutable.
+ * It changes by one member at a time, so the majorities of a configuration and of the one before always have a member
+ * in common (4.1). Immutable.
  *
  * <p>As bytes, in log entries and checkpoints (format 1): u8 format | i64 version | u16 count of voters | each: u16
  * length, UTF-8 | the learners likewise. All big-endian.
  *
- * @param version how many changes led to it, from 0 for the group's first. The index of its entry would not do: compaction
- *     forgets it. Of two committed configurations the one with the larger version is the later one
+ * @param version how many changes led to it, from 0 for the group's first. The index of its entry would not do:
+ *     compaction forgets it. Of two committed configurations the one with the larger version is the later one
  * @param voters the members that vote, each once
  * @param learners the members that do not, each once, none of them a voter
  */

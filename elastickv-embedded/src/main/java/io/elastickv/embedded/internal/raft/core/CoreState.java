@@ -67,7 +67,10 @@ final class CoreState {
         log.evict(commitIndex);
     }
 
-    /** Whether this member may have promised something that it has forgotten: it has been in a term, and was not always alone. */
+    /**
+     * Whether this member may have promised something that it has forgotten: it has been in a term, and was not always
+     * alone.
+     */
     boolean mayHavePromised() {
         Configuration latest = configurations.latest();
         boolean alwaysAlone = latest.version() == 0 && latest.members().equals(List.of(config.self()));
@@ -161,9 +164,9 @@ final class CoreState {
     }
 
     /**
-     * The leader does not have what this member takes for committed. Either the group went on without it, after a loss of memory
-     * that was accepted: then this member may follow if it has lost its memory, too, or if its operator accepts that. Or
-     * something is badly wrong, and nothing must be thrown away.
+     * The leader does not have what this member takes for committed. Either the group went on without it, after a loss
+     * of memory that was accepted: then this member may follow if it has lost its memory, too, or if its operator
+     * accepts that. Or something is badly wrong, and nothing must be thrown away.
      */
     IllegalStateException contradicted(String what) {
         if (loss.isLost() || loss.accepted()) {

@@ -6,12 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the host has to do after the events it fed to a {@link RaftCore}, in this order of meaning: write {@link
- * #persist()} and then {@link #appends()} to the log, send {@link #messages()}, apply what is committed, answer reads.
+ * What the host has to do after the events it fed to a {@link RaftCore}, in this order of meaning: write
+ * {@link #persist()} and then {@link #appends()} to the log, send {@link #messages()}, apply what is committed, answer
+ * reads.
  *
- * <p>The object and its lists belong to the core and are used again: they are valid until the second call of {@link
- * RaftCore#takeEffects()} from the one that returned them, so that events may be fed to the core while its effects are
- * being carried out. The messages themselves never change and may be kept.
+ * <p>The object and its lists belong to the core and are used again: they are valid until the second call of
+ * {@link RaftCore#takeEffects()} from the one that returned them, so that events may be fed to the core while its
+ * effects are being carried out. The messages themselves never change and may be kept.
  */
 public final class Effects {
 
@@ -57,8 +58,8 @@ public final class Effects {
     public record LogRead(String peer, long fromIndex, int maxEntries, int maxBytes) {}
 
     /**
-     * The log that the leader has does not reach back to what this member needs. To be answered with {@link
-     * RaftCore#snapshotInstalled} or {@link RaftCore#snapshotFailed}; another request ends the one before.
+     * The log that the leader has does not reach back to what this member needs. To be answered with
+     * {@link RaftCore#snapshotInstalled} or {@link RaftCore#snapshotFailed}; another request ends the one before.
      *
      * @param from the leader, whose host has to offer a snapshot
      * @param leastIndex the snapshot must reach at least so far
@@ -91,8 +92,8 @@ public final class Effects {
     }
 
     /**
-     * Entries to append to the log, without gaps. If the first one's index is not beyond the log's end, it replaces
-     * the entry there and everything after it.
+     * Entries to append to the log, without gaps. If the first one's index is not beyond the log's end, it replaces the
+     * entry there and everything after it.
      */
     public List<LogEntry> appends() {
         return appendsView;

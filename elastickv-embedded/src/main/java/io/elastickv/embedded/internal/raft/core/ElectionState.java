@@ -3,7 +3,9 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Term, vote, role and the election timer (Ongaro, 3.4, 6.2, 9.6), with the ballot of the election that is under way. */
+/**
+ * Term, vote, role and the election timer (Ongaro, 3.4, 6.2, 9.6), with the ballot of the election that is under way.
+ */
 final class ElectionState {
 
     private final RaftConfig config;

@@ -14,8 +14,8 @@ final class Elections {
     private static final int LEARNERS_PATIENCE = 4;
 
     /**
-     * Timeouts without a leader for which a member waits for the votes of all before it lets the group go on without what a
-     * majority has forgotten: whoever still comes may have more of it.
+     * Timeouts without a leader for which a member waits for the votes of all before it lets the group go on without
+     * what a majority has forgotten: whoever still comes may have more of it.
      */
     static final int PATIENCE_FOR_THE_MOST_COMPLETE = 6;
 
@@ -72,8 +72,9 @@ final class Elections {
     }
 
     /**
-     * Ongaro, 4.2.2: whether the configuration that takes this member out may still be undecided. It may be the only one to
-     * have that entry, and then nobody else can be elected; it leads without counting itself until the entry is committed.
+     * Ongaro, 4.2.2: whether the configuration that takes this member out may still be undecided. It may be the only
+     * one to have that entry, and then nobody else can be elected; it leads without counting itself until the entry is
+     * committed.
      */
     private boolean isBeingRemoved() {
         return s.configurations.latestIndex() > s.commitIndex
@@ -82,9 +83,10 @@ final class Elections {
 
     /**
      * A learner may have got entries from a leader that is gone for good, and that no voter has. If somebody has a
-     * configuration in which it votes, which it has not heard of, its vote may be needed there, and it cannot give it to one
-     * with a shorter log. So at last it campaigns itself: without its own vote, with those of the voters it knows, which is
-     * all that Raft asks for (Ongaro, 4.2.2); when it has led far enough to have its log committed it hands over.
+     * configuration in which it votes, which it has not heard of, its vote may be needed there, and it cannot give it
+     * to one with a shorter log. So at last it campaigns itself: without its own vote, with those of the voters it
+     * knows, which is all that Raft asks for (Ongaro, 4.2.2); when it has led far enough to have its log committed it
+     * hands over.
      */
     private boolean isLastResort() {
         return quietTimeouts > LEARNERS_PATIENCE && s.members.self() >= 0;

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower's side of log replication (Ongaro, 3.5): stores what the leader sends, and acknowledges what is durable. All
- * it remembers is about the leader of this term.
+ * The follower's side of log replication (Ongaro, 3.5): stores what the leader sends, and acknowledges what is durable.
+ * All it remembers is about the leader of this term.
  */
 final class Follower {
 
@@ -56,8 +56,8 @@ final class Follower {
     }
 
     /**
-     * Whether what we have as committed was seen to be that of our leader, be it in our log or only in a snapshot. What is applied
-     * here may be served then.
+     * Whether what we have as committed was seen to be that of our leader, be it in our log or only in a snapshot. What
+     * is applied here may be served then.
      */
     boolean agrees() {
         return verifiedIndex >= s.commitIndex || s.rules.takesCommittedForAgreed();
@@ -220,9 +220,9 @@ final class Follower {
     }
 
     /**
-     * A snapshot was installed. If a leader is known it counts as verified, unless we have lost our memory: whatever of it
-     * was committed by a later leader than ours, our leader can no longer commit anything else in its place, since the voters
-     * that made its successor acknowledge nothing to it.
+     * A snapshot was installed. If a leader is known it counts as verified, unless we have lost our memory: whatever of
+     * it was committed by a later leader than ours, our leader can no longer commit anything else in its place, since
+     * the voters that made its successor acknowledge nothing to it.
      */
     void snapshotInstalled(long index, boolean leaderKnown) {
         baseIsInstalled = true;
@@ -234,8 +234,8 @@ final class Follower {
     }
 
     /**
-     * Says that this member has the beginning of the group's log, which all members have from where it was split off: so it
-     * agrees with that of the leader of the first term.
+     * Says that this member has the beginning of the group's log, which all members have from where it was split off:
+     * so it agrees with that of the leader of the first term.
      */
     void greet(String leader) {
         long begin = s.log.lastIndex();
@@ -243,8 +243,8 @@ final class Follower {
     }
 
     /**
-     * Promises what the leader has asked for, counted from now: its message was sent before. Only in a term that is durable, or a
-     * restart would forget that there was anything to forget.
+     * Promises what the leader has asked for, counted from now: its message was sent before. Only in a term that is
+     * durable, or a restart would forget that there was anything to forget.
      */
     private void grantLease(String leader) {
         if (s.clockRead

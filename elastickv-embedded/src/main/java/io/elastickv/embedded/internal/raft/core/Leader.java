@@ -15,7 +15,10 @@ final class Leader {
 
     /** What has less than this part of the limit on uncommitted bytes is small... */
     private static final int SMALL_PART = 64;
-    /** ...and may go beyond it by this part: large values on their way hold up no small ones, and no split that is to help. */
+    /**
+     * ...and may go beyond it by this part: large values on their way hold up no small ones, and no split that is to
+     * help.
+     */
     private static final int RESERVED_PART = 8;
 
     private final CoreState s;
@@ -74,7 +77,9 @@ final class Leader {
         return true;
     }
 
-    /** Whether a heartbeat is the next thing to do, if there is anybody to send one to: the last one is answered by now. */
+    /**
+     * Whether a heartbeat is the next thing to do, if there is anybody to send one to: the last one is answered by now.
+     */
     boolean isOnlyHeartbeatDue() {
         return transferTarget == null && !s.workPending && (s.members.count() == 1 || dueInNanos() <= 0);
     }

@@ -1,16 +1,17 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * The leader's lease (Ongaro, 6.4.1): while a majority of the voters has promised to elect nobody else there is no later
- * leader, so nothing can be committed that this one does not know of, and it answers reads without a round of messages.
+ * The leader's lease (Ongaro, 6.4.1): while a majority of the voters has promised to elect nobody else there is no
+ * later leader, so nothing can be committed that this one does not know of, and it answers reads without a round of
+ * messages.
  *
- * <p>Each append message asks for a promise, and says when that was on this leader's clock. A follower promises from when it
- * has got the message, which is later, and says in its next answer which request that was for ({@link LeasePromise}). So what a
- * follower promised ends after the time asked for, counted from the request; a tenth less is used, since clocks do not run
- * equally fast.
+ * <p>Each append message asks for a promise, and says when that was on this leader's clock. A follower promises from
+ * when it has got the message, which is later, and says in its next answer which request that was for
+ * ({@link LeasePromise}). So what a follower promised ends after the time asked for, counted from the request; a tenth
+ * less is used, since clocks do not run equally fast.
  *
- * <p>Who hands the leadership over gives its lease up first, as the voters are then free to elect at once. It gets none in the
- * same term again: the order to campaign may arrive at any later time.
+ * <p>Who hands the leadership over gives its lease up first, as the voters are then free to elect at once. It gets none
+ * in the same term again: the order to campaign may arrive at any later time.
  */
 final class LeaderLease {
 

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.raft.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This member's promise to a leader that answers reads under a {@link LeaderLease}: until it is over this member votes for nobody
- * else, and does not campaign, whatever it hears of the leader. Two things end it earlier:
+ * This member's promise to a leader that answers reads under a {@link LeaderLease}: until it is over this member votes
+ * for nobody else, and does not campaign, whatever it hears of the leader. Two things end it earlier:
  *
  * <ul>
  *   <li>the leader orders an election, which it does only after it has given its lease up;

@@ -1,12 +1,12 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * For how long members of a group promise to elect nobody else, so that their leader answers reads without asking them each
- * time; see {@link LeaderLease}. It needs monotonic clocks that run equally fast, but for a tenth.
+ * For how long members of a group promise to elect nobody else, so that their leader answers reads without asking them
+ * each time; see {@link LeaderLease}. It needs monotonic clocks that run equally fast, but for a tenth.
  *
  * @param askedNanos for how long this member asks as leader; 0 for no leases: then it promises nothing either
- * @param longestNanos the longest that it promises, and that any earlier incarnation of it has promised: for so long it elects
- *     nobody after a start, since it may have forgotten a promise
+ * @param longestNanos the longest that it promises, and that any earlier incarnation of it has promised: for so long it
+ *     elects nobody after a start, since it may have forgotten a promise
  */
 public record LeaseTimes(long askedNanos, long longestNanos) {
 

@@ -20,15 +20,12 @@ public sealed interface MemberChange {
      */
     record Promote(String member) implements MemberChange {}
 
-    /**
-     * Takes a member out, be it a voter, a learner or the leader itself.
-     *
-     * @param member the member
-     */
+    /** Takes a member out, be it a voter, a learner or the leader itself. */
     record Remove(String member) implements MemberChange {}
 
     /**
-     * Leaves the members as they are, in a new version: proof for one that was made for an earlier one that it is not among them.
+     * Leaves the members as they are, in a new version: proof for one that was made for an earlier one that it is not
+     * among them.
      *
      * @param member the one that it is for, no member
      */

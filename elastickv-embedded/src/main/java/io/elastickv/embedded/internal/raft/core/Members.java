@@ -3,8 +3,9 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.List;
 
 /**
- * The configuration in effect by ordinal, so that acknowledgements are kept per member in arrays: who answers twice still
- * counts once. Voters have the ordinals from 0 on, learners those after. Ordinals are good until the next {@link #use}.
+ * The configuration in effect by ordinal, so that acknowledgements are kept per member in arrays: who answers twice
+ * still counts once. Voters have the ordinals from 0 on, learners those after. Ordinals are good until the next
+ * {@link #use}.
  */
 final class Members {
 

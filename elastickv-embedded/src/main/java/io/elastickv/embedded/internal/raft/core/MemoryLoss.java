@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * What a member may have forgotten of what it acknowledged. A vote says so, and the candidate counts with it: see {@link
- * Ballot}.
+ * What a member may have forgotten of what it acknowledged. A vote says so, and the candidate counts with it: see
+ * {@link Ballot}.
  *
- * @param upToTerm entries of this term and of earlier ones may be missing at the end of its log although it acknowledged
- *     them; 0 if it has forgotten nothing
+ * @param upToTerm entries of this term and of earlier ones may be missing at the end of its log although it
+ *     acknowledged them; 0 if it has forgotten nothing
  * @param accepted whether its operator lets the group go on without what nobody has any more
  */
 public record MemoryLoss(long upToTerm, boolean accepted) {

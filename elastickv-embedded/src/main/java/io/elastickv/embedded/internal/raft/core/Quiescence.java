@@ -5,12 +5,14 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.Quiesce;
 
 /**
  * Whether a group has gone so long without anything to do that its heartbeats and election timers are off (ADR 0024).
- * The nodes' failure detector watches in their place, once for all groups. Only when something happens depends on
- * this, never what is decided.
+ * The nodes' failure detector watches in their place, once for all groups. Only when something happens depends on this,
+ * never what is decided.
  */
 final class Quiescence {
 
-    /** A leader says again after so many election timeouts that it is there: a replica may end while its node goes on. */
+    /**
+     * A leader says again after so many election timeouts that it is there: a replica may end while its node goes on.
+     */
     static final int RENEWAL_TIMEOUTS = 5;
 
     /** A follower waits for that for so many. */

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param maxInFlightAppends append messages with entries that wait for their acknowledgement, per follower
  * @param maxInFlightBytes bytes of entries that wait for their acknowledgement, per follower; one message always goes
  * @param maxUncommittedEntries entries of its own term a leader holds uncommitted before it refuses more
- * @param maxUncommittedBytes the same in bytes; one batch is always accepted when nothing is uncommitted, and small ones may have an
- *     eighth more. Nor does a leader accept more while so much, beside what it keeps in memory anyway, waits for its own disk
+ * @param maxUncommittedBytes the same in bytes; one batch is always accepted when nothing is uncommitted, and small
+ *     ones may have an eighth more. Nor does a leader accept more while so much, beside what it keeps in memory anyway,
+ *     waits for its own disk
  * @param maxCachedEntryBytes entries kept in memory; more while they are not yet durable and committed
  * @param preferredLeader the member that campaigns first after a start of the whole group, or null
  * @param leases whether, and for how long, leaders read without asking

@@ -28,16 +28,17 @@ import org.jspecify.annotations.Nullable;
  * generator, a core always produces the same effects.
  *
  * <p>What it adds to basic Raft (Ongaro, chapter 3): pre-vote (9.6), voters that hold on to a live leader (4.2.3),
- * check-quorum (6.2), a no-op in each term and reads in confirmed rounds (6.4) or, if configured, under a lease (6.4.1),
- * leadership transfer (3.10), pipelined appends and a leader that writes its disk while its followers write theirs (10.2),
- * changes of the members one at a time (chapter 4), log compaction and snapshots that the follower fetches (chapter 5).
+ * check-quorum (6.2), a no-op in each term and reads in confirmed rounds (6.4) or, if configured, under a lease
+ * (6.4.1), leadership transfer (3.10), pipelined appends and a leader that writes its disk while its followers write
+ * theirs (10.2), changes of the members one at a time (chapter 4), log compaction and snapshots that the follower
+ * fetches (chapter 5).
  *
- * <p>Durability is never assumed: votes and acknowledgements count only what {@link #durable} and {@link
- * #hardStateDurable} have reported. A breach of Raft's invariants, which only a lost disk or a bug can cause, throws
- * {@link IllegalStateException}; from then on every event does, and the host stops the replica.
+ * <p>Durability is never assumed: votes and acknowledgements count only what {@link #durable} and
+ * {@link #hardStateDurable} have reported. A breach of Raft's invariants, which only a lost disk or a bug can cause,
+ * throws {@link IllegalStateException}; from then on every event does, and the host stops the replica.
  *
- * <p>This class takes the events apart; what is decided is in {@link Elections}, {@link Leader} with {@link Replication},
- * and {@link Follower}. Not thread-safe: one thread at a time.
+ * <p>This class takes the events apart; what is decided is in {@link Elections}, {@link Leader} with
+ * {@link Replication}, and {@link Follower}. Not thread-safe: one thread at a time.
  */
 public final class RaftCore {
 
@@ -164,7 +165,9 @@ public final class RaftCore {
         }
     }
 
-    /** Lets the group become {@linkplain #isQuiescent quiescent} when this member leads it; all members must know how. */
+    /**
+     * Lets the group become {@linkplain #isQuiescent quiescent} when this member leads it; all members must know how.
+     */
     public void allowQuiescence() {
         quiescence.allow();
     }
@@ -184,8 +187,8 @@ public final class RaftCore {
     }
 
     /**
-     * Campaigns now if there is no leader: for the first formation of a group. Starts with a pre-vote. Without effect on a
-     * member that must not be elected: a learner, one without its state or memory.
+     * Campaigns now if there is no leader: for the first formation of a group. Starts with a pre-vote. Without effect
+     * on a member that must not be elected: a learner, one without its state or memory.
      */
     public void campaign() {
         s.checkUsable();
@@ -195,8 +198,8 @@ public final class RaftCore {
 
     /**
      * Leads at once, without an election, the first term of a group that was split off: each member begins in that term
-     * with its vote for this one, so nobody else can be elected in it (ADR 0017). The host vouches that this is not called
-     * again in a later incarnation of this member, which might have forgotten what it proposed.
+     * with its vote for this one, so nobody else can be elected in it (ADR 0017). The host vouches that this is not
+     * called again in a later incarnation of this member, which might have forgotten what it proposed.
      *
      * @return false, without effect, if the term was not given to this member, or is over
      */
@@ -206,8 +209,8 @@ public final class RaftCore {
     }
 
     /**
-     * Tells the member that leads the first term of a group that was split off that this one is there now: what was sent to
-     * it before has reached nobody. Without effect if that term is over, or another member is known to lead.
+     * Tells the member that leads the first term of a group that was split off that this one is there now: what was
+     * sent to it before has reached nobody. Without effect if that term is over, or another member is known to lead.
      */
     public void greetAtBirth() {
         s.checkUsable();
@@ -218,8 +221,8 @@ public final class RaftCore {
     }
 
     /**
-     * Takes a message of the member named {@code from}. Requests are answered whoever they come from, since a member may
-     * not have heard yet of the configuration that others live in (Ongaro, 4.1); answers count only from members.
+     * Takes a message of the member named {@code from}. Requests are answered whoever they come from, since a member
+     * may not have heard yet of the configuration that others live in (Ongaro, 4.1); answers count only from members.
      */
     public void step(String from, RaftMessage message) {
         s.checkUsable();
@@ -363,11 +366,11 @@ public final class RaftCore {
     }
 
     /**
-     * Changes the group by one member (Ongaro, chapter 4). The new configuration is in effect on this leader at once; the
-     * change is decided when the entry is committed, and undone if another leader replaces it.
+     * Changes the group by one member (Ongaro, chapter 4). The new configuration is in effect on this leader at once;
+     * the change is decided when the entry is committed, and undone if another leader replaces it.
      *
-     * @return {@link Proposal.Accepted}, {@link Proposal.NotLeader}, {@link Proposal.TransferInProgress} or {@link
-     *     Proposal.Refused}
+     * @return {@link Proposal.Accepted}, {@link Proposal.NotLeader}, {@link Proposal.TransferInProgress} or
+     *     {@link Proposal.Refused}
      */
     public Proposal changeMembers(MemberChange change) {
         s.checkUsable();
@@ -393,16 +396,16 @@ public final class RaftCore {
     }
 
     /**
-     * Whether a snapshot at {@code index} may be installed: it takes nothing back, and leaves no gap before the log. To be
-     * asked right before the state machine is replaced, in the same turn as {@link #snapshotInstalled}.
+     * Whether a snapshot at {@code index} may be installed: it takes nothing back, and leaves no gap before the log. To
+     * be asked right before the state machine is replaced, in the same turn as {@link #snapshotInstalled}.
      */
     public boolean acceptsSnapshot(long index) {
         return s.rules.acceptsSnapshot(index, s.appliedIndex) && index >= s.log.firstIndex() - 1;
     }
 
     /**
-     * The state machine is that of a snapshot now, and the snapshot is durable. If the log has the entry at {@code index}
-     * with {@code term} what follows it stays; otherwise all of it goes.
+     * The state machine is that of a snapshot now, and the snapshot is durable. If the log has the entry at
+     * {@code index} with {@code term} what follows it stays; otherwise all of it goes.
      *
      * @param index the last entry in the snapshot; {@link #acceptsSnapshot} holds for it
      * @param term the term of that entry
@@ -436,15 +439,17 @@ public final class RaftCore {
         lostMemory.snapshotInstalled();
     }
 
-    /** The snapshot asked for could not be had, or came too late; asked for again after a heartbeat interval if need be. */
+    /**
+     * The snapshot asked for could not be had, or came too late; asked for again after a heartbeat interval if need be.
+     */
     public void snapshotFailed() {
         s.checkUsable();
         snapshotNeed.failed();
     }
 
     /**
-     * Asks for a linearizable read point, in any role. Ends in exactly one {@link Effects.ReadReady} or {@link
-     * Effects.ReadFailed}, at the latest one election timeout from now.
+     * Asks for a linearizable read point, in any role. Ends in exactly one {@link Effects.ReadReady} or
+     * {@link Effects.ReadFailed}, at the latest one election timeout from now.
      *
      * @param context returned with the end; the caller's business
      */
@@ -464,8 +469,8 @@ public final class RaftCore {
 
     /**
      * Hands leadership to {@code to} (Ongaro, 3.10): stops accepting proposals, brings it up to date, lets it campaign.
-     * After one election timeout without success proposals are accepted again. Without effect on a member that does
-     * not lead, and towards itself.
+     * After one election timeout without success proposals are accepted again. Without effect on a member that does not
+     * lead, and towards itself.
      *
      * @throws IllegalArgumentException if {@code to} is no voter
      */
@@ -483,7 +488,8 @@ public final class RaftCore {
 
     /**
      * The log is durable up to {@code index}, whose entry has {@code term}. A notice about an entry that has been
-     * replaced since is ignored. The host tells only of entries whose preceding {@link Effects#persist()} is durable too.
+     * replaced since is ignored. The host tells only of entries whose preceding {@link Effects#persist()} is durable
+     * too.
      */
     public void durable(long index, long term) {
         s.checkUsable();
@@ -590,11 +596,11 @@ public final class RaftCore {
     }
 
     /**
-     * As {@link #takeEffects()}, and lets leases decide: reads are answered under one, and one is granted to the leader. Without
-     * {@linkplain RaftConfig#leases() leases} there is no difference.
+     * As {@link #takeEffects()}, and lets leases decide: reads are answered under one, and one is granted to the
+     * leader. Without {@linkplain RaftConfig#leases() leases} there is no difference.
      *
-     * @param nowNanos the clock of {@link #tick}, read after the last event was handed in: with an older reading a lease that is
-     *     over would seem to last
+     * @param nowNanos the clock of {@link #tick}, read after the last event was handed in: with an older reading a
+     *     lease that is over would seem to last
      */
     public Effects takeEffects(long nowNanos) {
         s.readNanos = nowNanos - s.nowNanos > 0 ? nowNanos : s.nowNanos;
@@ -678,8 +684,8 @@ public final class RaftCore {
     }
 
     /**
-     * Index of the entry that set {@link #configuration()}; it is committed when {@link #commitIndex()} is there. At most
-     * {@code firstIndex() - 1} if the entry is no longer in the log.
+     * Index of the entry that set {@link #configuration()}; it is committed when {@link #commitIndex()} is there. At
+     * most {@code firstIndex() - 1} if the entry is no longer in the log.
      */
     public long configurationIndex() {
         return Math.max(s.configurations.latestIndex(), s.log.firstIndex() - 1);
@@ -704,7 +710,8 @@ public final class RaftCore {
     }
 
     /**
-     * Whether the state of before the log's first entry is missing: nothing can be applied before a snapshot is installed.
+     * Whether the state of before the log's first entry is missing: nothing can be applied before a snapshot is
+     * installed.
      */
     public boolean stateLost() {
         return s.stateLost();
@@ -712,8 +719,8 @@ public final class RaftCore {
 
     /**
      * Whether this member still has to recover what it may have acknowledged before it lost its memory. The host keeps
-     * this in mind across restarts: a member that is restarted while it is true starts with {@link
-     * RestoredState#memoryLost()} again.
+     * this in mind across restarts: a member that is restarted while it is true starts with
+     * {@link RestoredState#memoryLost()} again.
      */
     public boolean memoryLost() {
         return lostMemory.isLost();
@@ -781,8 +788,8 @@ public final class RaftCore {
      * @param fromIndex the first one wanted
      * @param maxEntries at most so many
      * @param maxBytes at most so many bytes, overheads included, but always one entry
-     * @return a new list; empty if the entry at {@code fromIndex} is not committed or no longer in memory, in which case
-     *     it is in the durable log
+     * @return a new list; empty if the entry at {@code fromIndex} is not committed or no longer in memory, in which
+     *     case it is in the durable log
      */
     public List<LogEntry> committedEntries(long fromIndex, int maxEntries, long maxBytes) {
         return s.log.slice(fromIndex, s.commitIndex, maxEntries, maxBytes);

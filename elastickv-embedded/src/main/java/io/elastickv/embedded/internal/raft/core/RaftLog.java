@@ -195,7 +195,9 @@ final class RaftLog {
         return entry;
     }
 
-    /** Entries from {@code from} to at most {@code to} within the limits, at least one; empty if it is not in memory. */
+    /**
+     * Entries from {@code from} to at most {@code to} within the limits, at least one; empty if it is not in memory.
+     */
     List<LogEntry> slice(long from, long to, int maxEntries, long maxBytes) {
         if (from > to || !isCached(from)) {
             return List.of();

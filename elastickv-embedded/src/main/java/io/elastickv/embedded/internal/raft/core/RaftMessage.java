@@ -178,8 +178,8 @@ public sealed interface RaftMessage {
     record SnapshotRequired(long term, long leastIndex) implements RaftMessage {}
 
     /**
-     * A member that has lost the end of its log, or cannot tell whether the leader's is the same, asks its leader to forget
-     * what it acknowledged, and how far it has to recover before it may vote.
+     * A member that has lost the end of its log, or cannot tell whether the leader's is the same, asks its leader to
+     * forget what it acknowledged, and how far it has to recover before it may vote.
      *
      * @param term the sender's term
      * @param context returned with the answer; never used twice by a member, not even across a restart

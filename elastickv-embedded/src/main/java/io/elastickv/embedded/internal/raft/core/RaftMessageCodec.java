@@ -25,8 +25,9 @@ import java.util.List;
  * Messages as bytes.
  *
  * <p>A message is {@code version (1 byte) | type (1 byte) | fields}. Numbers are unsigned LEB128 varints, contexts 8
- * bytes big-endian, truth values 0 or 1. Entries are {@code count, then per entry: term, kind (1 byte), length, payload};
- * an entry's index follows from its place. Every length is checked against what is left before anything is allocated.
+ * bytes big-endian, truth values 0 or 1. Entries are {@code count, then per entry: term, kind (1 byte), length,
+ * payload}; an entry's index follows from its place. Every length is checked against what is left before anything is
+ * allocated.
  *
  * <p>A message knows its own end: several may follow each other in one buffer.
  */
@@ -50,9 +51,10 @@ public final class RaftMessageCodec {
     private static final byte QUIESCE = 13;
 
     /**
-     * Stands behind the fields that the first released version knows, before those that came later, if there is anything to say
-     * in them; no message begins like this. That version does not read on so far. Behind a vote is the term up to which the
-     * voter may have forgotten something; behind appends and their answers is what they say of leases.
+     * Stands behind the fields that the first released version knows, before those that came later, if there is
+     * anything to say in them; no message begins like this. That version does not read on so far. Behind a vote is the
+     * term up to which the voter may have forgotten something; behind appends and their answers is what they say of
+     * leases.
      */
     private static final byte MORE = 0;
 

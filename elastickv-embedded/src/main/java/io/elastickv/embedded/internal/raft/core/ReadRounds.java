@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * message of that round or a later one, which shows that no newer leader existed when the round began. One round is
  * under way at a time: what arrives meanwhile shares the next one, so their number adapts to the load.
  *
- * <p>On a follower, all waiting reads share one request to the leader, again one at a time. Where leader and
- * follower are a majority it needs no round: see {@link Rules#confirmsItsOwnReads}.
+ * <p>On a follower, all waiting reads share one request to the leader, again one at a time. Where leader and follower
+ * are a majority it needs no round: see {@link Rules#confirmsItsOwnReads}.
  */
 final class ReadRounds {
 

@@ -114,7 +114,10 @@ final class Replication {
         return scratch[n - members.quorum()];
     }
 
-    /** How many voters have answered to a message of read round {@code round} or a later one; this leader has, if it votes. */
+    /**
+     * How many voters have answered to a message of read round {@code round} or a later one; this leader has, if it
+     * votes.
+     */
     int answersToRound(long round) {
         int answers = 0;
         for (int i = 0; i < members.voters(); i++) {
@@ -125,7 +128,10 @@ final class Replication {
         return answers;
     }
 
-    /** How many voters have granted the request {@code leaseRequest} for a lease or a later one; this leader has, if it votes. */
+    /**
+     * How many voters have granted the request {@code leaseRequest} for a lease or a later one; this leader has, if it
+     * votes.
+     */
     int grantsOf(long leaseRequest) {
         int grants = 0;
         for (int i = 0; i < members.voters(); i++) {
@@ -177,7 +183,10 @@ final class Replication {
         return false;
     }
 
-    /** Whether every follower has answered a moment ago, has the log up to {@code index}, and was told that it is committed. */
+    /**
+     * Whether every follower has answered a moment ago, has the log up to {@code index}, and was told that it is
+     * committed.
+     */
     boolean allHave(long index, long nowNanos) {
         for (Progress peer : peers) {
             boolean answers = peer.reachable && nowNanos - peer.lastContactNanos < 2 * config.heartbeatIntervalNanos();

@@ -10,10 +10,11 @@ import java.util.List;
  *     the log is empty
  * @param lastIndex index of the last entry in the log, 0 if there never was one
  * @param commitIndex an index known to be committed, 0 if none was recorded; what lies beyond the log is not believed
- * @param appliedIndex what the state machine already contains; the log must reach at least that far. If it is below {@code
- *     firstIndex - 1} the state is lost: the member stores and votes, but does not campaign before it has got a snapshot
- * @param termRuns the terms of all entries, ascending; if {@code firstIndex > 1} the first run must also cover {@code
- *     firstIndex - 1}, the entry a snapshot ended with
+ * @param appliedIndex what the state machine already contains; the log must reach at least that far. If it is below
+ *     {@code firstIndex - 1} the state is lost: the member stores and votes, but does not campaign before it has got a
+ *     snapshot
+ * @param termRuns the terms of all entries, ascending; if {@code firstIndex > 1} the first run must also cover
+ *     {@code firstIndex - 1}, the entry a snapshot ended with
  * @param cachedTail the newest entries, for the cache; may be empty, must end at {@code lastIndex} otherwise
  * @param configuration the members as of {@code firstIndex - 1}; {@link Configuration#EMPTY} if they are not known
  * @param configurationEntries all entries of kind {@link EntryKind#CONFIGURATION} in the log, ascending

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * The points on which Raft's safety hangs, one question each. There is one set of answers; that they can be overridden is
- * for tests, which give a wrong one and watch whether the simulation notices.
+ * The points on which Raft's safety hangs, one question each. There is one set of answers; that they can be overridden
+ * is for tests, which give a wrong one and watch whether the simulation notices.
  */
 class Rules {
 
@@ -44,7 +44,10 @@ class Rules {
         return roundInAnswer;
     }
 
-    /** For how long a leader reads after it has asked its followers for a lease: their clocks may run faster than its own. */
+    /**
+     * For how long a leader reads after it has asked its followers for a lease: their clocks may run faster than its
+     * own.
+     */
     long usableLease(long askedNanos) {
         return askedNanos - askedNanos / 10;
     }
@@ -90,8 +93,8 @@ class Rules {
     }
 
     /**
-     * Whether what a member has as committed counts as that of any leader, unseen: Raft says so, but not after a loss of memory
-     * that was accepted.
+     * Whether what a member has as committed counts as that of any leader, unseen: Raft says so, but not after a loss
+     * of memory that was accepted.
      */
     boolean takesCommittedForAgreed() {
         return false;

@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.raft.log;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long the writer thread lets more batches come before it takes those that wait, so that one sync serves them all. Like
- * PostgreSQL's commit_delay this is for load only, when there are more to come; and it is given up for a while where none
- * came, as when a single client waits for all that it has sent. Of the writer thread.
+ * How long the writer thread lets more batches come before it takes those that wait, so that one sync serves them all.
+ * Like PostgreSQL's commit_delay this is for load only, when there are more to come; and it is given up for a while
+ * where none came, as when a single client waits for all that it has sent. Of the writer thread.
  */
 final class CommitDelay {
 

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.raft.log;
 import io.elastickv.embedded.internal.common.GroupName;
 
 /**
- * The entries asked for are not in the log any more: a checkpoint holds what they did. Nothing is wrong with the log; who
- * lacks them needs the checkpoint. A read may also meet it when the base moved meanwhile.
+ * The entries asked for are not in the log any more: a checkpoint holds what they did. Nothing is wrong with the log;
+ * who lacks them needs the checkpoint. A read may also meet it when the base moved meanwhile.
  */
 public final class EntriesGoneException extends IllegalArgumentException {
 

@@ -7,8 +7,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a file through one buffer of fixed size, so that no length found in a file decides about an allocation here. Not
- * thread-safe.
+ * Reads a file through one buffer of fixed size, so that no length found in a file decides about an allocation here.
+ * Not thread-safe.
  */
 final class FileWindow {
 

@@ -10,7 +10,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** Turns batches into the bytes of a frame, through one buffer: large payloads are never in memory twice. Not thread-safe. */
+/**
+ * Turns batches into the bytes of a frame, through one buffer: large payloads are never in memory twice. Not
+ * thread-safe.
+ */
 final class FrameEncoder {
 
     private static final byte[] NOTHING = new byte[0];

@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/** Finds the frames in a segment's file and checks them, byte by byte, believing no length it reads. Not thread-safe. */
+/**
+ * Finds the frames in a segment's file and checks them, byte by byte, believing no length it reads. Not thread-safe.
+ */
 final class FrameScanner {
 
     private final FileWindow window;

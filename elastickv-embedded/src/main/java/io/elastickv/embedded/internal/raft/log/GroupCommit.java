@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The batches that become durable together, on their way: written as one frame, synced once, shown in their groups, completed
- * in order. Where the heap is full this ends in an {@link OutOfMemoryError}; whoever has the {@link WriterRole} then calls it
- * again, and it goes on where it was. Of who has the role.
+ * The batches that become durable together, on their way: written as one frame, synced once, shown in their groups,
+ * completed in order. Where the heap is full this ends in an {@link OutOfMemoryError}; whoever has the
+ * {@link WriterRole} then calls it again, and it goes on where it was. Of who has the role.
  */
 final class GroupCommit {
 
@@ -20,8 +20,8 @@ final class GroupCommit {
     private static final long UNWRITTEN = -1;
 
     /**
-     * A frame of so many bytes takes its time because of its size. A disk that syncs smaller ones without a pause is not
-     * saturated: more load would only make them larger.
+     * A frame of so many bytes takes its time because of its size. A disk that syncs smaller ones without a pause is
+     * not saturated: more load would only make them larger.
      */
     private static final long BULK_BYTES = 256 << 10;
 
@@ -107,8 +107,8 @@ final class GroupCommit {
     }
 
     /**
-     * Whether what is here will most likely be durable in a moment: the disk is quick, and there is no segment to be prepared
-     * before or freed after it.
+     * Whether what is here will most likely be durable in a moment: the disk is quick, and there is no segment to be
+     * prepared before or freed after it.
      */
     boolean isQuick(boolean starved) {
         return !mayFree

@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's part of the node's log. It shows what is durable: what a batch adds becomes visible just before the batch's
- * completion is called. Thread-safe.
+ * One group's part of the node's log. It shows what is durable: what a batch adds becomes visible just before the
+ * batch's completion is called. Thread-safe.
  */
 public final class GroupLog {
 
@@ -95,8 +95,8 @@ public final class GroupLog {
     }
 
     /**
-     * The terms of the entries and of the one before the first, ascending by index; a run ends where the next one begins,
-     * or at {@link #lastIndex}.
+     * The terms of the entries and of the one before the first, ascending by index; a run ends where the next one
+     * begins, or at {@link #lastIndex}.
      */
     public synchronized List<TermRun> termRuns() {
         return durable.terms.toList();
@@ -131,7 +131,10 @@ public final class GroupLog {
         return positions.size();
     }
 
-    /** Of who has the {@link WriterRole}: whether record {@code i} of {@code batch} may be written; null, or what is wrong. */
+    /**
+     * Of who has the {@link WriterRole}: whether record {@code i} of {@code batch} may be written; null, or what is
+     * wrong.
+     */
     @Nullable
     String accept(LogBatch batch, int i) {
         Object item = batch.item(i);
@@ -159,9 +162,9 @@ public final class GroupLog {
     }
 
     /**
-     * Of who has the role, too: the records of the batch from {@link LogBatch#published} to {@code to - 1} are durable, the
-     * first of them at {@link LogBatch#position}. Both go on with each record, so that it can be called again after an
-     * {@link OutOfMemoryError}.
+     * Of who has the role, too: the records of the batch from {@link LogBatch#published} to {@code to - 1} are durable,
+     * the first of them at {@link LogBatch#position}. Both go on with each record, so that it can be called again after
+     * an {@link OutOfMemoryError}.
      */
     synchronized void publish(LogBatch batch, int to) {
         while (batch.published < to) {
@@ -297,7 +300,9 @@ public final class GroupLog {
         return durable.hasEntries() ? positions.segmentOf(durable.firstIndex) : Long.MAX_VALUE;
     }
 
-    /** Adds again what is written only in segments before {@code start}, entries apart. Nothing may be being written. */
+    /**
+     * Adds again what is written only in segments before {@code start}, entries apart. Nothing may be being written.
+     */
     synchronized void carryOver(LogBatch batch, long start) {
         if (hardStateSegment != 0 && hardStateSegment < start) {
             batch.add(groupId, durable.hardState);
@@ -334,8 +339,8 @@ public final class GroupLog {
     }
 
     /**
-     * Entries {@code from} to {@code to}, and where they were when the plan was made: the log never changes in place, but a
-     * segment that is not needed any more is written again.
+     * Entries {@code from} to {@code to}, and where they were when the plan was made: the log never changes in place,
+     * but a segment that is not needed any more is written again.
      */
     record ReadPlan(int groupId, long from, long to, SparseIndex.Points points, TermRuns terms) {
 

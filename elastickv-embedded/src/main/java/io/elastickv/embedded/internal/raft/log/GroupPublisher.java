@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the records of a frame to the logs of their groups: before it is written, to see that they fit; once it is durable,
- * to show them. Where the heap is full both end in an {@link OutOfMemoryError}; called again with the same frame, they go on
- * where they were, as each batch knows how far it got. Of who has the {@link WriterRole}.
+ * Brings the records of a frame to the logs of their groups: before it is written, to see that they fit; once it is
+ * durable, to show them. Where the heap is full both end in an {@link OutOfMemoryError}; called again with the same
+ * frame, they go on where they were, as each batch knows how far it got. Of who has the {@link WriterRole}.
  */
 final class GroupPublisher {
 

@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the log does when the heap is full: it waits for memory and goes on where it was. The application and the log share
- * the heap, so that any of their requests may have filled it, and most often a moment later there is room again. For one
- * thread.
+ * What the log does when the heap is full: it waits for memory and goes on where it was. The application and the log
+ * share the heap, so that any of their requests may have filled it, and most often a moment later there is room again.
+ * For one thread.
  */
 final class HeapShortage {
 

@@ -8,22 +8,22 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one iteration of an event loop wants durable, for as many groups as it serves: written all or nothing, in the order
- * of the calls. Built by one thread, given to {@link NodeLog#submit} once, not touched afterwards; payloads belong to the
- * log until the completion is called.
+ * What one iteration of an event loop wants durable, for as many groups as it serves: written all or nothing, in the
+ * order of the calls. Built by one thread, given to {@link NodeLog#submit} once, not touched afterwards; payloads
+ * belong to the log until the completion is called.
  */
 public final class LogBatch {
 
     /**
-     * Called exactly once, on the thread that has written the batch: the log's own, or one in {@link NodeLog#commitHere};
-     * must neither block nor throw. Only if there was no memory to take the news, for which it throws an {@link
-     * OutOfMemoryError} and does nothing else, it is called again.
+     * Called exactly once, on the thread that has written the batch: the log's own, or one in
+     * {@link NodeLog#commitHere}; must neither block nor throw. Only if there was no memory to take the news, for which
+     * it throws an {@link OutOfMemoryError} and does nothing else, it is called again.
      */
     public interface Completion {
 
         /**
-         * All of the batch, and of every batch submitted before it, is durable: with {@link Durability#MEMORY} only term,
-         * vote, members and removal outlast the operating system.
+         * All of the batch, and of every batch submitted before it, is durable: with {@link Durability#MEMORY} only
+         * term, vote, members and removal outlast the operating system.
          */
         void durable();
 
@@ -86,8 +86,8 @@ public final class LogBatch {
     }
 
     /**
-     * How far the group is committed: only a hint that saves work after a restart. The entries up to there must have been added
-     * before, to this batch or to one that was submitted.
+     * How far the group is committed: only a hint that saves work after a restart. The entries up to there must have
+     * been added before, to this batch or to one that was submitted.
      */
     public LogBatch addCommit(int groupId, long commitIndex) {
         append(groupId, null, 0);
@@ -99,9 +99,10 @@ public final class LogBatch {
     }
 
     /**
-     * The group's entries up to {@code index}, whose term was {@code term}, are gone: they are in a durable checkpoint. If
-     * the log has that entry, what follows it stays; otherwise (a snapshot was installed) everything goes, and the log goes
-     * on after {@code index}. The commit index is {@code index} at least. Without effect if the base is there already.
+     * The group's entries up to {@code index}, whose term was {@code term}, are gone: they are in a durable checkpoint.
+     * If the log has that entry, what follows it stays; otherwise (a snapshot was installed) everything goes, and the
+     * log goes on after {@code index}. The commit index is {@code index} at least. Without effect if the base is there
+     * already.
      */
     public LogBatch addBase(int groupId, long index, long term) {
         append(groupId, new Base(index, term), 0);
@@ -118,8 +119,8 @@ public final class LogBatch {
     }
 
     /**
-     * The group may have acknowledged entries, of terms up to {@code upToTerm}, that it does not have any more; see {@link
-     * GroupLog#forgottenUpToTerm}.
+     * The group may have acknowledged entries, of terms up to {@code upToTerm}, that it does not have any more; see
+     * {@link GroupLog#forgottenUpToTerm}.
      */
     public LogBatch addMemoryLost(int groupId, long upToTerm) {
         append(groupId, new MemoryLost(upToTerm), 0);

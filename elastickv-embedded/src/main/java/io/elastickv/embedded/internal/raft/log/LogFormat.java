@@ -6,8 +6,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes on disk, version 2; described in {@code docs/formats.md}, pinned by golden tests. All numbers are big-endian.
- * The CRC is CRC-32C (Castagnoli, RFC 3720), which the JVM computes with the processor's instruction.
+ * The bytes on disk, version 2; described in {@code docs/formats.md}, pinned by golden tests. All numbers are
+ * big-endian. The CRC is CRC-32C (Castagnoli, RFC 3720), which the JVM computes with the processor's instruction.
  */
 final class LogFormat {
 
@@ -187,8 +187,8 @@ final class LogFormat {
     }
 
     /**
-     * What a record's CRC is mixed with: a record of an earlier life of the file, at the very place where one of a torn frame
-     * would be, must not pass for it.
+     * What a record's CRC is mixed with: a record of an earlier life of the file, at the very place where one of a torn
+     * frame would be, must not pass for it.
      */
     static int recordMask(long salt) {
         return Long.hashCode(salt);

@@ -26,7 +26,8 @@ public final class LogFormatException extends LogException {
                 file,
                 what,
                 version < LogFormat.VERSION
-                        ? "It is older than the first released format: keep a copy, then let an empty node take this one's"
+                        ? "It is older than the first released format: keep a copy, then let an empty"
+                                + " node take this one's"
                                 + " place."
                         : NEWER);
     }

@@ -191,8 +191,8 @@ final class LogReader {
     }
 
     /**
-     * A segment may be freed and written again while it is read: then whatever was found counts for nothing. The log says so
-     * before it touches the file, so this must be asked after the file was read.
+     * A segment may be freed and written again while it is read: then whatever was found counts for nothing. The log
+     * says so before it touches the file, so this must be asked after the file was read.
      */
     private void requireThere(GroupLog.@Nullable ReadPlan plan, GroupLog group, long from) {
         if (plan != null && plan.firstSegment() < log.startSegment()) {

@@ -16,14 +16,14 @@ import org.slf4j.LoggerFactory;
  * Reads a log back and tells the end that a crash tore from damage.
  *
  * <p>There is one writer, and it begins a frame only when all before it is durable. So a valid frame header proves that
- * everything before it was acknowledged, or could have been. What is unreadable and has a frame after it was damaged: the
- * node must not start, as it would have forgotten entries or votes. What is unreadable and has nothing after it is the
- * last write of a process that died, never acknowledged: it is cut off. What an earlier life of the file left behind the
- * end is neither: it has another salt.
+ * everything before it was acknowledged, or could have been. What is unreadable and has a frame after it was damaged:
+ * the node must not start, as it would have forgotten entries or votes. What is unreadable and has nothing after it is
+ * the last write of a process that died, never acknowledged: it is cut off. What an earlier life of the file left
+ * behind the end is neither: it has another salt.
  *
- * <p>With {@link Durability#MEMORY} only some frames prove that, and say so. A dying process leaves all its writes in order,
- * so then the rule is the same. A dying operating system does not: then only those frames count as proof, what lies between
- * the first hole and the end is cut off, and the groups are told that they lost memory.
+ * <p>With {@link Durability#MEMORY} only some frames prove that, and say so. A dying process leaves all its writes in
+ * order, so then the rule is the same. A dying operating system does not: then only those frames count as proof, what
+ * lies between the first hole and the end is cut off, and the groups are told that they lost memory.
  */
 final class LogRecovery {
 
@@ -170,8 +170,7 @@ final class LogRecovery {
             boolean tail = judgeTail(segment, memoryLost);
             checkComplete(first, segment, replay);
             // Between bytes of an earlier life a torn write cannot be told, nor cut off. Its records must never be
-            // taken for
-            // those of a frame that is torn there next: the salt has to change.
+            // taken for those of a frame that is torn there next: the salt has to change.
             boolean abandon = tail || (segment.header.recycled() && !replay.isClosed());
             if (!abandon && !segment.header.recycled()) {
                 cutOff(segment, file, at);
@@ -252,7 +251,8 @@ final class LogRecovery {
         long dirtyEnd = scanner.findDirtyEnd(at);
         if (dirtyEnd > at) {
             LOG.warn(
-                    "{}: the write at offset {} was torn by a crash ({}); its {} bytes, never acknowledged, are cut off",
+                    "{}: the write at offset {} was torn by a crash ({}); its {} bytes, never"
+                            + " acknowledged, are cut off",
                     segment.path,
                     at,
                     problem,

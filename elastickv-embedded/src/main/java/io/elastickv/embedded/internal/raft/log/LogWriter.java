@@ -10,11 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees to it that whatever waits is written, by one thread at a time: see {@link WriterRole}. Either by its own thread, which
- * takes all batches that wait, writes them as one frame and syncs once; while it syncs, the next ones gather, so groups grow
- * with the load by themselves. Or, where that is quick, by the event loop that has submitted them: a lone write then needs no
- * other thread, and being handed from thread to thread is most of what it would cost. Nobody ever spins (on few cores the
- * threads one would wait for need the core).
+ * Sees to it that whatever waits is written, by one thread at a time: see {@link WriterRole}. Either by its own thread,
+ * which takes all batches that wait, writes them as one frame and syncs once; while it syncs, the next ones gather, so
+ * groups grow with the load by themselves. Or, where that is quick, by the event loop that has submitted them: a lone
+ * write then needs no other thread, and being handed from thread to thread is most of what it would cost. Nobody ever
+ * spins (on few cores the threads one would wait for need the core).
  */
 final class LogWriter implements Runnable {
 
@@ -24,8 +24,8 @@ final class LogWriter implements Runnable {
     private static final long MAX_FRAME_BYTES = 4 << 20;
 
     /**
-     * More are a sign of load, under which an event loop has better things to do than to wait for the disk. Up to here it is
-     * quicker and takes less CPU time without the writer thread, measured with one loop.
+     * More are a sign of load, under which an event loop has better things to do than to wait for the disk. Up to here
+     * it is quicker and takes less CPU time without the writer thread, measured with one loop.
      */
     private static final int MAX_RECORDS_HERE = 4;
 

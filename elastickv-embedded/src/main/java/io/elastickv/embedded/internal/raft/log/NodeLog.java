@@ -16,20 +16,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The write-ahead log of a node: one sequence of segment files for all of its Raft groups, with group commit. Batches of
- * any number of event loops that wait at the same time are written as one frame and made durable by one fdatasync.
+ * The write-ahead log of a node: one sequence of segment files for all of its Raft groups, with group commit. Batches
+ * of any number of event loops that wait at the same time are written as one frame and made durable by one fdatasync.
  *
- * <p>Any failure to write or sync, and any damage found while reading, poisons the log for good: the batches that wait and
- * all later ones fail, nothing is acknowledged any more, as after a failed sync nobody knows what is on the disk (Rebello et
- * al., "Can Applications Recover from fsync Failures?", USENIX ATC 2020). The remedy is in the message; a restart finds
- * everything that was acknowledged.
+ * <p>Any failure to write or sync, and any damage found while reading, poisons the log for good: the batches that wait
+ * and all later ones fail, nothing is acknowledged any more, as after a failed sync nobody knows what is on the disk
+ * (Rebello et al., "Can Applications Recover from fsync Failures?", USENIX ATC 2020). The remedy is in the message; a
+ * restart finds everything that was acknowledged.
  *
- * <p>A segment of which no group has entries after its base is freed by the writer, and written again later: see {@link
- * LogBatch#addBase}. So the oldest entry that is needed holds the log: see {@link #groupsPinning}.
+ * <p>A segment of which no group has entries after its base is freed by the writer, and written again later: see
+ * {@link LogBatch#addBase}. So the oldest entry that is needed holds the log: see {@link #groupsPinning}.
  *
- * <p>With {@link Durability#MEMORY} term, vote, members and removal are synced all the same, as they must never be forgotten. What
- * else was written may be gone when the operating system ends without the log having been closed: then the groups know it
- * ({@link GroupLog#memoryLost}).
+ * <p>With {@link Durability#MEMORY} term, vote, members and removal are synced all the same, as they must never be
+ * forgotten. What else was written may be gone when the operating system ends without the log having been closed: then
+ * the groups know it ({@link GroupLog#memoryLost}).
  *
  * <p>Thread-safe. Only one process may have a directory open; seeing to that is the caller's business.
  */
@@ -65,7 +65,8 @@ public final class NodeLog implements AutoCloseable {
         }
         if (!lost.isEmpty()) {
             LOG.warn(
-                    "node {}: the log in {} was written without fsync (Durability.MEMORY) and the operating system has ended"
+                    "node {}: the log in {} was written without fsync (Durability.MEMORY) and the"
+                            + " operating system has ended"
                             + " since: {} groups may have lost entries that they had acknowledged",
                     options.nodeName(),
                     options.directory(),
@@ -126,8 +127,8 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Like {@link #submit}, but wakes nobody: only for a thread that calls {@link #commitHere} soon afterwards, whatever
-     * happens. Until then the batch may stay unwritten.
+     * Like {@link #submit}, but wakes nobody: only for a thread that calls {@link #commitHere} soon afterwards,
+     * whatever happens. Until then the batch may stay unwritten.
      */
     public void submitQuietly(LogBatch batch) {
         check(batch);
@@ -140,9 +141,9 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Has written what waits. If that is little, the disk was quick of late and nobody else writes, the calling thread does
-     * it, and the completions are called before this returns: for a lone write that is quicker and cheaper than to have
-     * another thread do it. Otherwise the log's own thread does it, and this returns at once.
+     * Has written what waits. If that is little, the disk was quick of late and nobody else writes, the calling thread
+     * does it, and the completions are called before this returns: for a lone write that is quicker and cheaper than to
+     * have another thread do it. Otherwise the log's own thread does it, and this returns at once.
      *
      * @param starved whether the caller is starved of processor time. It then takes on more, and bears with a slower
      *     disk, as it would spend that time waiting for a processor otherwise
@@ -166,8 +167,8 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Sets who is told once why the log is poisoned, also if nobody waits for what cannot be written; on the log's threads, at
-     * once if it is poisoned already. Must neither block nor throw.
+     * Sets who is told once why the log is poisoned, also if nobody waits for what cannot be written; on the log's
+     * threads, at once if it is poisoned already. Must neither block nor throw.
      */
     public void onFailure(Consumer<Throwable> listener) {
         AtomicBoolean told = new AtomicBoolean();
@@ -188,9 +189,9 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * In stepped mode ({@link NodeLogOptions#withStepping}): one group commit of the batches that wait, their completions,
-     * then the reads that wait, all on the calling thread; false if nothing waited. A log in this mode is used by one
-     * thread only; one that is not closed leaves its files as a killed process does.
+     * In stepped mode ({@link NodeLogOptions#withStepping}): one group commit of the batches that wait, their
+     * completions, then the reads that wait, all on the calling thread; false if nothing waited. A log in this mode is
+     * used by one thread only; one that is not closed leaves its files as a killed process does.
      */
     public boolean step() {
         checkStepped();
@@ -232,9 +233,9 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Whether entries that were acknowledged may be missing here, for any group: the log was written with {@link
-     * Durability#MEMORY}, was not closed in good order, and the operating system has been started again since. See {@link
-     * GroupLog#memoryLost}.
+     * Whether entries that were acknowledged may be missing here, for any group: the log was written with
+     * {@link Durability#MEMORY}, was not closed in good order, and the operating system has been started again since.
+     * See {@link GroupLog#memoryLost}.
      */
     public boolean memoryLost() {
         return groups.values().stream().anyMatch(GroupLog::memoryLost);
@@ -245,7 +246,10 @@ public final class NodeLog implements AutoCloseable {
         return files.bytes();
     }
 
-    /** The groups of which entries after the base are in the oldest segment: it cannot be freed before they have newer bases. */
+    /**
+     * The groups of which entries after the base are in the oldest segment: it cannot be freed before they have newer
+     * bases.
+     */
     public Set<Integer> groupsPinning() {
         long start = files.start();
         return groupsThat(group -> group.firstSegment() == start);

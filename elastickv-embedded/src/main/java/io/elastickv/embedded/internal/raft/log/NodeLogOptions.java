@@ -17,18 +17,18 @@ import java.util.function.Supplier;
  * @param durability what a batch waits for
  * @param segmentBytes when to begin a new segment; a frame larger than that has a segment of its own
  * @param preallocateBytes how much of a segment is filled with zeros at a time, so that most syncs need not write
- *     metadata. Measured on ext4 with frames of 8 KiB, mean of write and sync: not preallocated 205 us, in steps of 1 MiB
- *     127 us, in steps of 4 MiB 101 us, the whole segment beforehand 103 us: steps of 4 MiB need no second thread
+ *     metadata. Measured on ext4 with frames of 8 KiB, mean of write and sync: not preallocated 205 us, in steps of 1
+ *     MiB 127 us, in steps of 4 MiB 101 us, the whole segment beforehand 103 us: steps of 4 MiB need no second thread
  * @param maxRecordBytes the largest payload of one entry
  * @param files the file system
- * @param salts where the salt of a new segment comes from: what is in a frame's header and no client can guess; never the
- *     same twice, as it tells the lives of a file apart
+ * @param salts where the salt of a new segment comes from: what is in a frame's header and no client can guess; never
+ *     the same twice, as it tells the lives of a file apart
  * @param maxSpareSegments how many files of freed segments are kept to be written again; the others are deleted
  * @param stepping no threads: nothing happens but in {@link NodeLog#step}, on the caller's thread; for simulations
- * @param bootId names the run of the operating system, whose memory is gone when it ends; empty if unknown. Read once, when
- *     the log is opened
- * @param commitDelay whether the writer thread, under load, lets more batches come before it takes them; off only to measure
- *     what that is worth
+ * @param bootId names the run of the operating system, whose memory is gone when it ends; empty if unknown. Read once,
+ *     when the log is opened
+ * @param commitDelay whether the writer thread, under load, lets more batches come before it takes them; off only to
+ *     measure what that is worth
  * @param nanos the monotonic clock, by which the log knows how quick the disk is
  */
 public record NodeLogOptions(
@@ -145,12 +145,6 @@ public record NodeLogOptions(
     public NodeLogOptions withBootId(Supplier<String> value) {
         Draft draft = new Draft(this);
         draft.bootId = value;
-        return draft.options();
-    }
-
-    NodeLogOptions withoutCommitDelay() {
-        Draft draft = new Draft(this);
-        draft.commitDelay = false;
         return draft.options();
     }
 

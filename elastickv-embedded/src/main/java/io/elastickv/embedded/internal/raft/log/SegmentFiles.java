@@ -20,9 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of a log. One gets a segment's name only when its header is durable in it, and loses the name before anything is
- * written over what the segment held. So whatever has a segment's name is that segment, whole. A freed segment's file is
- * kept as a spare, to be written again: its blocks are allocated, so syncing what is written there needs no metadata.
+ * The files of a log. One gets a segment's name only when its header is durable in it, and loses the name before
+ * anything is written over what the segment held. So whatever has a segment's name is that segment, whole. A freed
+ * segment's file is kept as a spare, to be written again: its blocks are allocated, so syncing what is written there
+ * needs no metadata.
  *
  * <p>Used by recovery, then by who has the {@link WriterRole}; what is volatile by all.
  */

@@ -4,9 +4,9 @@ import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
 import java.util.List;
 
 /**
- * Frees the oldest segments when no group has an entry there. What else is only there is written once more before, in one
- * frame with the number of the segment that is now the first. That is slow, so only the writer thread does it; of what is
- * written this is told by whoever has the {@link WriterRole}.
+ * Frees the oldest segments when no group has an entry there. What else is only there is written once more before, in
+ * one frame with the number of the segment that is now the first. That is slow, so only the writer thread does it; of
+ * what is written this is told by whoever has the {@link WriterRole}.
  */
 final class SegmentRelease {
 

@@ -8,10 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes frames to the last segment and begins new ones. With {@link Durability#FSYNC} a frame is on the disk before the
- * next one is written. With {@link Durability#MEMORY} only some are; but each says whether all before it was, and a segment
- * is on the disk before the next one begins. That is what recovery's reasoning rests on. Not thread-safe; after an exception
- * it must not be used any more.
+ * Writes frames to the last segment and begins new ones. With {@link Durability#FSYNC} a frame is on the disk before
+ * the next one is written. With {@link Durability#MEMORY} only some are; but each says whether all before it was, and a
+ * segment is on the disk before the next one begins. That is what recovery's reasoning rests on. Not thread-safe; after
+ * an exception it must not be used any more.
  */
 final class SegmentWriter {
 
@@ -115,8 +115,8 @@ final class SegmentWriter {
     }
 
     /**
-     * Whether {@link #writeFrame} would do nothing but write and sync the frame: no new segment, no zeros ahead of it, nothing
-     * that earlier frames have left in the operating system's memory.
+     * Whether {@link #writeFrame} would do nothing but write and sync the frame: no new segment, no zeros ahead of it,
+     * nothing that earlier frames have left in the operating system's memory.
      *
      * @param recordsLength the bytes of the frame's records
      * @param mustSync whether one of them must be durable in every mode

@@ -4,8 +4,8 @@ import java.util.Arrays;
 
 /**
  * Where some of a group's entries are: 16 bytes per point, and one point per 64 entries, or per 64 KiB of the group's
- * own, or per 4 MiB of log. Between two points lie consecutive entries of the group, none of them replaced later, all in
- * one segment: an entry that begins a segment or replaces another always is a point. Not thread-safe.
+ * own, or per 4 MiB of log. Between two points lie consecutive entries of the group, none of them replaced later, all
+ * in one segment: an entry that begins a segment or replaces another always is a point. Not thread-safe.
  */
 final class SparseIndex {
 

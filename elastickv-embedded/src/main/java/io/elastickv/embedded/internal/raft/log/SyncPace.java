@@ -3,26 +3,33 @@ package io.elastickv.embedded.internal.raft.log;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long the disk takes of late to write and sync a frame, and so whether an event loop may wait for it. The writer thread
- * measures, too: that a slow disk is quick again is found out without holding up a loop. Of who has the {@link WriterRole}.
+ * How long the disk takes of late to write and sync a frame, and so whether an event loop may wait for it. The writer
+ * thread measures, too: that a slow disk is quick again is found out without holding up a loop. Of who has the
+ * {@link WriterRole}.
  */
 final class SyncPace {
 
     /** What an event loop may wait for on average: no more than most clients wait for the network. */
     private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /** Counts no more than that on average. From here on a frame is slow: it takes a quarter of the time between a loop's ticks. */
+    /**
+     * Counts no more than that on average. From here on a frame is slow: it takes a quarter of the time between a
+     * loop's ticks.
+     */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /** A starved loop waits as long for a processor: the usual period of a quota, which also shows in what is measured here. */
+    /**
+     * A starved loop waits as long for a processor: the usual period of a quota, which also shows in what is measured
+     * here.
+     */
     private static final long BEARABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** Slow frames may take one part in so many of the time, whoever waits for them. */
     private static final int PARTS = 10;
 
     /**
-     * So much of that time is saved up. A disk that several nodes sync is slow a few times a second, for some 10 ms: that is no
-     * reason to hand each of the next frames to another thread.
+     * So much of that time is saved up. A disk that several nodes sync is slow a few times a second, for some 10 ms:
+     * that is no reason to hand each of the next frames to another thread.
      */
     private static final long MAX_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 

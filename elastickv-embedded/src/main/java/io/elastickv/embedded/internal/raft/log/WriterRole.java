@@ -5,15 +5,15 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says which thread may write to the log: one at a time. The role belongs to the writer thread; while that sleeps, another
- * thread may borrow it.
+ * Says which thread may write to the log: one at a time. The role belongs to the writer thread; while that sleeps,
+ * another thread may borrow it.
  *
- * <p>What only the holder touches needs neither locks nor volatile fields: whoever gives the role away writes the reference,
- * and whoever has it next has read it since.
+ * <p>What only the holder touches needs neither locks nor volatile fields: whoever gives the role away writes the
+ * reference, and whoever has it next has read it since.
  *
- * <p>Whoever leaves work calls {@link #wake} after that, and whoever calls {@link #giveUp} looks for work after that. Work and
- * reference are volatile, and each side writes one before it reads the other, so one of the two sees what the other did: no
- * work is left lying.
+ * <p>Whoever leaves work calls {@link #wake} after that, and whoever calls {@link #giveUp} looks for work after that.
+ * Work and reference are volatile, and each side writes one before it reads the other, so one of the two sees what the
+ * other did: no work is left lying.
  */
 final class WriterRole {
 

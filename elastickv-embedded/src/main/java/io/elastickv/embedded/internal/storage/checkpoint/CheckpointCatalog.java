@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which checkpoints a directory has, which of its files they need, and which of those are known to be good. Thread-safe:
- * everything that changes what is there happens under one lock; the contents of files are read and written without it.
+ * Which checkpoints a directory has, which of its files they need, and which of those are known to be good.
+ * Thread-safe: everything that changes what is there happens under one lock; the contents of files are read and written
+ * without it.
  */
 final class CheckpointCatalog {
 

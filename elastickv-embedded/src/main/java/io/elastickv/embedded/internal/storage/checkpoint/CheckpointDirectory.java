@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checkpoints of one replica of a group. Files get a new number each and are never changed; a checkpoint exists from the
- * moment its manifest has its name. Thread-safe; all methods but the getters block on files.
+ * The checkpoints of one replica of a group. Files get a new number each and are never changed; a checkpoint exists
+ * from the moment its manifest has its name. Thread-safe; all methods but the getters block on files.
  */
 public final class CheckpointDirectory {
 
@@ -46,11 +46,11 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * Opens, and makes it if it is missing. Removes what an unfinished write or transfer left behind, unless a manifest is
-     * damaged. Does not read more than the manifests and the lengths of the files.
+     * Opens, and makes it if it is missing. Removes what an unfinished write or transfer left behind, unless a manifest
+     * is damaged. Does not read more than the manifests and the lengths of the files.
      *
-     * @throws IOException if the files cannot be listed or read, or a newer version of the software wrote one; a damaged
-     *     manifest is no reason, see {@link #damaged}
+     * @throws IOException if the files cannot be listed or read, or a newer version of the software wrote one; a
+     *     damaged manifest is no reason, see {@link #damaged}
      */
     public static CheckpointDirectory open(NodeFiles files, Path directory, int groupId) throws IOException {
         CheckpointDirectory opened = new CheckpointDirectory(files, directory, groupId);
@@ -59,7 +59,8 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * One that is not there yet: it is made when the first checkpoint is written or received, as making it waits for the disk.
+     * One that is not there yet: it is made when the first checkpoint is written or received, as making it waits for
+     * the disk.
      *
      * @return null if it is there
      */
@@ -79,8 +80,8 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * Writes a checkpoint; buckets that have not changed since a file was written use that file. Blocks for seconds. The
-     * source stays open; one write at a time.
+     * Writes a checkpoint; buckets that have not changed since a file was written use that file. Blocks for seconds.
+     * The source stays open; one write at a time.
      *
      * @param term of the entry at the source's index
      * @param configuration at the source's index
@@ -116,9 +117,11 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * Reads a whole checkpoint and verifies every byte of it. What the sink has got before an exception must not be used.
+     * Reads a whole checkpoint and verifies every byte of it. What the sink has got before an exception must not be
+     * used.
      *
-     * @throws CheckpointDamagedException if a file is not what was written; the checkpoint is in {@link #manifests} no more
+     * @throws CheckpointDamagedException if a file is not what was written; the checkpoint is in {@link #manifests} no
+     *     more
      */
     public void read(CheckpointManifest manifest, CheckpointSink sink) throws IOException {
         for (int file = 0; file < manifest.files().size(); file++) {
@@ -155,7 +158,8 @@ public final class CheckpointDirectory {
     /**
      * Verifies every byte of a checkpoint.
      *
-     * @throws CheckpointDamagedException if a file is not what was written; the checkpoint is in {@link #manifests} no more
+     * @throws CheckpointDamagedException if a file is not what was written; the checkpoint is in {@link #manifests} no
+     *     more
      */
     public void verify(CheckpointManifest manifest) throws IOException {
         read(manifest, new CheckpointSink() {

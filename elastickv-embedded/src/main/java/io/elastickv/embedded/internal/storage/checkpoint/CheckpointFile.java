@@ -8,8 +8,8 @@ package io.elastickv.embedded.internal.storage.checkpoint;
  * @param length in bytes
  * @param crc32c of all its bytes
  * @param slots of a bucket: those that its entries may have; otherwise from the shard's first slot to its last
- * @param lastChange the index of the last entry of the log that changed the bucket; two files of a group with equal slots
- *     and last change have the same contents. Of other files: the checkpoint's index
+ * @param lastChange the index of the last entry of the log that changed the bucket; two files of a group with equal
+ *     slots and last change have the same contents. Of other files: the checkpoint's index
  * @param keys how many keys are in it; 0 in other files than buckets
  * @param keyBytes about the sum of their lengths, for the sizes of maps
  * @param valueBytes likewise of the values; no value counts with more than 16 KiB

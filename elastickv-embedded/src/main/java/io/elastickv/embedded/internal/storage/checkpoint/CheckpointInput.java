@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The contents of a file of a checkpoint, each block verified before any of it is given out. Only {@link #expectEnd} tells
- * whether the file as a whole is the one that the manifest means. Not thread-safe.
+ * The contents of a file of a checkpoint, each block verified before any of it is given out. Only {@link #expectEnd}
+ * tells whether the file as a whole is the one that the manifest means. Not thread-safe.
  */
 public final class CheckpointInput {
 

@@ -7,7 +7,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a checkpoint consists of. Once its manifest is durable, a checkpoint exists. Immutable; arrays must not be changed.
+ * What a checkpoint consists of. Once its manifest is durable, a checkpoint exists. Immutable; arrays must not be
+ * changed.
  *
  * @param group the id of the Raft group
  * @param index the entries of the log up to here are in it

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The contents of a file of a checkpoint while it is written: a stream of bytes, cut into blocks with a checksum each. Not
- * thread-safe.
+ * The contents of a file of a checkpoint while it is written: a stream of bytes, cut into blocks with a checksum each.
+ * Not thread-safe.
  */
 public final class CheckpointOutput implements EntrySink {
 

@@ -16,6 +16,8 @@ public interface CheckpointSink {
     /** What is remembered for retries. Must read to the end. */
     void sessions(CheckpointFile file, CheckpointInput in) throws IOException;
 
-    /** Nothing comes from {@code file} any more; {@link CheckpointInput#damaged} makes what to throw if that is wrong. */
+    /**
+     * Nothing comes from {@code file} any more; {@link CheckpointInput#damaged} makes what to throw if that is wrong.
+     */
     default void endOfFile(CheckpointFile file, CheckpointInput in) throws IOException {}
 }

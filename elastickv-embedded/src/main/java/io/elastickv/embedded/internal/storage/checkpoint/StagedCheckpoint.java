@@ -13,8 +13,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A checkpoint on its way here from another replica: nothing of it counts until {@link #commit}. Thread-safe; the pieces may
- * come in any order, and twice.
+ * A checkpoint on its way here from another replica: nothing of it counts until {@link #commit}. Thread-safe; the
+ * pieces may come in any order, and twice.
  */
 public final class StagedCheckpoint {
 

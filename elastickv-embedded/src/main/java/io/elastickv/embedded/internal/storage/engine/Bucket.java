@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entries of a range of consecutive slots. The methods that change it are for one thread, the others for any number
- * beside it. A read beside a write of the same slot may miss a key that is there; whoever calls (see {@code SlotStamps})
- * notices and repeats it. Expiry times are only stored here. Arrays passed to a bucket belong to it; arrays
- * it returns must not be changed.
+ * beside it. A read beside a write of the same slot may miss a key that is there; whoever calls (see
+ * {@code SlotStamps}) notices and repeats it. Expiry times are only stored here. Arrays passed to a bucket belong to
+ * it; arrays it returns must not be changed.
  */
 public interface Bucket {
 
@@ -49,8 +49,8 @@ public interface Bucket {
     long remove(byte[] key);
 
     /**
-     * Shows every entry that is there from beginning to end of the pass, perhaps twice, and others perhaps. Writers wait
-     * for a part of the pass only.
+     * Shows every entry that is there from beginning to end of the pass, perhaps twice, and others perhaps. Writers
+     * wait for a part of the pass only.
      */
     void forEach(EntryVisitor visitor);
 
@@ -66,7 +66,8 @@ public interface Bucket {
     KeyCursor newKeyCursor();
 
     /**
-     * An empty bucket of the same kind; a {@link LargeValue} of it is never taken for one of this bucket. For the writer.
+     * An empty bucket of the same kind; a {@link LargeValue} of it is never taken for one of this bucket. For the
+     * writer.
      *
      * @param gate guards the new one
      * @param expectedEntries about how many will come

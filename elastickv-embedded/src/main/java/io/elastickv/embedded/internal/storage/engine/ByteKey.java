@@ -3,7 +3,9 @@ package io.elastickv.embedded.internal.storage.engine;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Bytes as a key of a map; they must not be changed. Comparable, so that crafted collisions cost a tree and not a list. */
+/**
+ * Bytes as a key of a map; they must not be changed. Comparable, so that crafted collisions cost a tree and not a list.
+ */
 public final class ByteKey implements Comparable<ByteKey> {
 
     public final byte[] bytes;

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A bucket off heap. An entry is: flags (1 byte), version (8), expiry time (8, if there is one), and the value, or, for
- * a long value, its id (8) and length (4); the pieces of a long value are in a second map under (id, number). Pieces are
- * written before the entry that names them and removed after it is gone, and ids are never used again, so a reader that
- * finds all pieces of an id has the value of the entry that it read. Numbers are in native order: these bytes never
- * leave the process.
+ * a long value, its id (8) and length (4); the pieces of a long value are in a second map under (id, number). Pieces
+ * are written before the entry that names them and removed after it is gone, and ids are never used again, so a reader
+ * that finds all pieces of an id has the value of the entry that it read. Numbers are in native order: these bytes
+ * never leave the process.
  */
 final class ChronicleBucket implements Bucket {
 

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Defines classes of ours in Chronicle's packages, under the names that Chronicle looks for, so that it needs no Java compiler.
- * A class file is taken from here and its name replaced in the constant pool (Java Virtual Machine Specification, section 4.4):
- * a class of those packages in our jar would split them between two modules.
+ * Defines classes of ours in Chronicle's packages, under the names that Chronicle looks for, so that it needs no Java
+ * compiler. A class file is taken from here and its name replaced in the constant pool (Java Virtual Machine
+ * Specification, section 4.4): a class of those packages in our jar would split them between two modules.
  */
 final class ChronicleClasses {
 

@@ -3,7 +3,10 @@ package io.elastickv.embedded.internal.storage.engine;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFormat;
 import net.openhft.chronicle.hash.Data;
 
-/** Keys and values copied out of off-heap maps, one behind the other: length of the key, of the value (int each), key, value. */
+/**
+ * Keys and values copied out of off-heap maps, one behind the other: length of the key, of the value (int each), key,
+ * value.
+ */
 final class ChronicleCopies {
 
     private final PassBuffer buffer;

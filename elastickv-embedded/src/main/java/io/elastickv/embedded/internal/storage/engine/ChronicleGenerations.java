@@ -12,9 +12,9 @@ import net.openhft.chronicle.map.MapSegmentContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A map that grows without limit and without a stall: a list of Chronicle Maps of growing capacity. What is written goes
- * into the newest and then out of the older ones, so nothing is ever copied in bulk; an older one that has become empty is
- * dropped. A lookup probes from the newest to the oldest.
+ * A map that grows without limit and without a stall: a list of Chronicle Maps of growing capacity. What is written
+ * goes into the newest and then out of the older ones, so nothing is ever copied in bulk; an older one that has become
+ * empty is dropped. A lookup probes from the newest to the oldest.
  *
  * <p>A Chronicle Map whose last allowed extra tier is used up loses entries when an overwrite needs more room (the old
  * entry is freed before the new one fails). So before every write the newest map must have such tiers left, and gets a
@@ -212,8 +212,8 @@ final class ChronicleGenerations {
     }
 
     /**
-     * A walk over the maps that there are now, segment by segment: an entry that is not written meanwhile stays where it is,
-     * so each is met exactly once. Not thread-safe; the maps must not be closed during a call.
+     * A walk over the maps that there are now, segment by segment: an entry that is not written meanwhile stays where
+     * it is, so each is met exactly once. Not thread-safe; the maps must not be closed during a call.
      */
     final class Cursor {
 

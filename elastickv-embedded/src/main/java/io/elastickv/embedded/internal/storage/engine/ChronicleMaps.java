@@ -7,12 +7,15 @@ import net.openhft.chronicle.map.ChronicleMapBuilder;
 /** Creates the off-heap maps, all configured alike but for their sizes. */
 final class ChronicleMaps {
 
-    /** How often a map may grow by its initial size; growing makes it slower, so this is a reserve (see {@link ChronicleGenerations}). */
+    /**
+     * How often a map may grow by its initial size; growing makes it slower, so this is a reserve (see
+     * {@link ChronicleGenerations}).
+     */
     private static final double MAX_BLOAT_FACTOR = 10;
 
     /**
-     * A scan, an expiry pass or a checkpoint holds up writers to one segment at a time: for 0.7 ms when it has as many entries
-     * as this (140 ns each were measured for copying those of 125 bytes).
+     * A scan, an expiry pass or a checkpoint holds up writers to one segment at a time: for 0.7 ms when it has as many
+     * entries as this (140 ns each were measured for copying those of 125 bytes).
      */
     private static final int ENTRIES_PER_SEGMENT = 4096;
 

@@ -5,8 +5,8 @@ import net.openhft.chronicle.hash.VanillaGlobalMutableState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The implementation of the one interface that Chronicle Map otherwise generates and compiles when the first map is made,
- * which takes a second or two and needs the module jdk.compiler. {@link ChronicleClasses} defines it under the
+ * The implementation of the one interface that Chronicle Map otherwise generates and compiles when the first map is
+ * made, which takes a second or two and needs the module jdk.compiler. {@link ChronicleClasses} defines it under the
  * name that Chronicle looks for. The layout is that of the generated class: numbers of 24, 40, 40, 32 and 64 bits.
  */
 @SuppressWarnings("rawtypes") // as the interface has it

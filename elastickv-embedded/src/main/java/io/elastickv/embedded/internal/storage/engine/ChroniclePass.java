@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.storage.engine;
 import java.io.IOException;
 
 /**
- * The walk over a {@link ChronicleBucket}: copies the entries of one segment under its lock, which holds up writes to that
- * segment for some hundred nanoseconds per entry, and shows them afterwards.
+ * The walk over a {@link ChronicleBucket}: copies the entries of one segment under its lock, which holds up writes to
+ * that segment for some hundred nanoseconds per entry, and shows them afterwards.
  */
 final class ChroniclePass implements BucketPass {
 

@@ -34,7 +34,9 @@ final class ChronicleStart {
         startReleaserWithoutThread();
     }
 
-    /** It runs a program. The JDK's thread that waits for its end stays for a minute, with its parent's class loader. */
+    /**
+     * It runs a program. The JDK's thread that waits for its end stays for a minute, with its parent's class loader.
+     */
     private static void startAffinity() {
         Thread thread = Thread.currentThread();
         ClassLoader loader = thread.getContextClassLoader();
@@ -48,7 +50,10 @@ final class ChronicleStart {
         }
     }
 
-    /** Runs the first use of Chronicle on a thread that ends with it, since libraries below it leave objects with the thread. */
+    /**
+     * Runs the first use of Chronicle on a thread that ends with it, since libraries below it leave objects with the
+     * thread.
+     */
     static void onThreadOfItsOwn(Runnable firstUse) {
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         Thread thread = new Thread(firstUse, "elastickv-chronicle-start");
@@ -76,8 +81,8 @@ final class ChronicleStart {
     }
 
     /**
-     * By default Chronicle frees memory on a thread, and at the JVM's end in a hook, that stay for good. Now who closes a map
-     * frees its memory. A releaser that somebody else has started stays as it is.
+     * By default Chronicle frees memory on a thread, and at the JVM's end in a hook, that stay for good. Now who closes
+     * a map frees its memory. A releaser that somebody else has started stays as it is.
      */
     private static void startReleaserWithoutThread() {
         boolean first = PriorityHook.getRegisteredHook() == null;

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.storage.engine;
 
 /**
- * The gate that guards a bucket: that of the store whose bucket it is. When a bucket passes to another store, its gate is
- * another one from then on; the new one frees nothing as long as somebody may still be inside by way of the old one (see
- * {@link ReaderGate#ReaderGate(ReaderGate)}). Thread-safe.
+ * The gate that guards a bucket: that of the store whose bucket it is. When a bucket passes to another store, its gate
+ * is another one from then on; the new one frees nothing as long as somebody may still be inside by way of the old one
+ * (see {@link ReaderGate#ReaderGate(ReaderGate)}). Thread-safe.
  */
 public final class GateRef {
 

@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tells when no reader can hold a reference any more that was replaced, so that off-heap memory is freed under nobody's
- * feet: epoch-based reclamation with two epochs (as in K. Fraser, "Practical lock-freedom", 2004, section 5.2.3). Readers
- * enter and exit; the one writer retires what it has unlinked, and it is closed once all who were inside then have left.
+ * feet: epoch-based reclamation with two epochs (as in K. Fraser, "Practical lock-freedom", 2004, section 5.2.3).
+ * Readers enter and exit; the one writer retires what it has unlinked, and it is closed once all who were inside then
+ * have left.
  */
 public final class ReaderGate {
 
@@ -34,8 +35,8 @@ public final class ReaderGate {
     public ReaderGate() {}
 
     /**
-     * The gate of what {@code predecessor} guarded until now. Who is inside of that one may still see it, so nothing is freed
-     * here before they have left; nobody who enters there later can get at it any more.
+     * The gate of what {@code predecessor} guarded until now. Who is inside of that one may still see it, so nothing is
+     * freed here before they have left; nobody who enters there later can get at it any more.
      */
     public ReaderGate(ReaderGate predecessor) {
         this.predecessor = predecessor;
@@ -122,8 +123,8 @@ public final class ReaderGate {
     }
 
     /**
-     * Whether all who were inside of the gates before when this one was made have left. Each was counted in one parity all
-     * the time, so it is enough to have seen each parity empty once since.
+     * Whether all who were inside of the gates before when this one was made have left. Each was counted in one parity
+     * all the time, so it is enough to have seen each parity empty once since.
      */
     private boolean predecessorIsLeft() {
         ReaderGate before = predecessor;

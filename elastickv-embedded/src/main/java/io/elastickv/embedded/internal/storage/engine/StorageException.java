@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.storage.engine;
 
 /**
- * The storage cannot do its work: it is closed, has failed, or cannot start in this JVM. On the apply thread it is fatal
- * for the replica, because what fits differs between replicas and so can be no command's result.
+ * The storage cannot do its work: it is closed, has failed, or cannot start in this JVM. On the apply thread it is
+ * fatal for the replica, because what fits differs between replicas and so can be no command's result.
  */
 public class StorageException extends RuntimeException {
 

@@ -29,10 +29,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * All nodes of a cluster start again and again, in any order, on a slow network, some after a crash, some without their
- * directories; those that have theirs take their time to read it. As long as one directory is left nobody may be in another
- * cluster than that one's, and in the end all are in it, or in a new one if the last directory was lost. Some clusters have
- * grown: then all who formed them may lose their directories, one alone or several, while one that joined later is up. Time is
- * virtual, and everything follows from the seed.
+ * directories; those that have theirs take their time to read it. As long as one directory is left nobody may be in
+ * another cluster than that one's, and in the end all are in it, or in a new one if the last directory was lost. Some
+ * clusters have grown: then all who formed them may lose their directories, one alone or several, while one that joined
+ * later is up. Time is virtual, and everything follows from the seed.
  */
 class FormationSimulationTest {
 

@@ -266,7 +266,8 @@ class FormationTest {
         assertThat(problem(started(3, 9, 3, seeds)))
                 .isEqualTo(
                         "the cluster has not formed: the initial members were started differently, n1 at h:7801 and n2"
-                                + " at h:7802 with shards = 8, n3 at h:7803 with shards = 9: all initial members need the"
+                                + " at h:7802 with shards = 8, n3 at h:7803 with shards = 9: all initial"
+                                + " members need the"
                                 + " same number. Correct n3 and start it again");
         assertThat(problem(started(3, 8, 1, seeds))).contains("replicationFactor = 3", "replicationFactor = 1");
         assertThat(problem(hello(3, "n2", "id3", null)))

@@ -65,7 +65,9 @@ class LeaderTrackerTest {
         loop.close();
     }
 
-    /** The replica may have missed elections before it was removed, and nobody would ever contradict what it said last. */
+    /**
+     * The replica may have missed elections before it was removed, and nobody would ever contradict what it said last.
+     */
     @Test
     void aLeaderThatOnlyTheReplicaKnewOfIsForgottenWithIt() {
         peers.heard("n2", status(new NodeStatus.Shard(3, false, null)));

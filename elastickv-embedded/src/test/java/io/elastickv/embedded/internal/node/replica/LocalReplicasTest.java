@@ -130,7 +130,9 @@ final class LocalReplicasTest {
         directory.close();
     }
 
-    /** The node has a replica of the child, with a log of its own, and one of the parent that has not come to the split. */
+    /**
+     * The node has a replica of the child, with a log of its own, and one of the parent that has not come to the split.
+     */
     private void hold() {
         HeldReplicas held = HeldReplicas.atTheStart(layout, SELF, directory.nodeId())
                 .with(

@@ -16,8 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands between the driver and the catalog's group, and ends this process, as SIGKILL would, right before or right after a
- * certain revision of the catalog is written down. Thread-safe.
+ * Stands between the driver and the catalog's group, and ends this process, as SIGKILL would, right before or right
+ * after a certain revision of the catalog is written down. Thread-safe.
  */
 public final class CrashingCatalogStore implements CatalogStore {
 
@@ -29,8 +29,8 @@ public final class CrashingCatalogStore implements CatalogStore {
      *
      * @param before whether before the revision is written, not after
      * @param revision which
-     * @param token a file that says what was being written down; if it is there already, somebody has crashed over it and nobody
-     *     does again
+     * @param token a file that says what was being written down; if it is there already, somebody has crashed over it
+     *     and nobody does again
      */
     private record Crash(boolean before, long revision, Path token) {}
 

@@ -23,9 +23,9 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /**
- * The driver is killed before and after everything that it does and everything that it writes down, in every kind of operation;
- * another one goes on from the catalog. In the end the operation is done or undone, each slot is owned once, nothing is left
- * behind, and the catalog is as the world is.
+ * The driver is killed before and after everything that it does and everything that it writes down, in every kind of
+ * operation; another one goes on from the catalog. In the end the operation is done or undone, each slot is owned once,
+ * nothing is left behind, and the catalog is as the world is.
  */
 class DriverFailoverTest {
 

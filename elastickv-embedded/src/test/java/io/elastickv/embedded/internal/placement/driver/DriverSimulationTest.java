@@ -20,9 +20,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Nodes join, drain, die and come back, shards are split, merged and moved, answers are lost, and drivers are killed, or go on
- * although another one has taken over, all at random. Then all nodes are there and nothing fails any more: the cluster comes to
- * rest, whole, as the catalog says. {@code -Dsim.seeds=N} for more seeds, {@code -Dsim.seed=N} for one.
+ * Nodes join, drain, die and come back, shards are split, merged and moved, answers are lost, and drivers are killed,
+ * or go on although another one has taken over, all at random. Then all nodes are there and nothing fails any more: the
+ * cluster comes to rest, whole, as the catalog says. {@code -Dsim.seeds=N} for more seeds, {@code -Dsim.seed=N} for
+ * one.
  */
 class DriverSimulationTest {
 

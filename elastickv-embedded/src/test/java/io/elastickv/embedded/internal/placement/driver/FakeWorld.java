@@ -22,8 +22,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Groups with replicas, leaders and slots, in virtual time: what is to be done to them may be done, be lost, be done without
- * an answer, or be done later without one. What must never be asked for is a {@link #violations violation}.
+ * Groups with replicas, leaders and slots, in virtual time: what is to be done to them may be done, be lost, be done
+ * without an answer, or be done later without one. What must never be asked for is a {@link #violations violation}.
  */
 final class FakeWorld implements Actions, Observations {
 

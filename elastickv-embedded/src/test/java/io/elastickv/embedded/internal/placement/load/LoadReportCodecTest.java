@@ -60,7 +60,9 @@ final class LoadReportCodecTest {
                 .isNaN();
     }
 
-    /** They test the lowest two bits of a replica's flags, and refuse a report that is longer or has another version. */
+    /**
+     * They test the lowest two bits of a replica's flags, and refuse a report that is longer or has another version.
+     */
     @Test
     void forEarlierVersionsOnlyBitsDifferAtWhichTheyDoNotLook() {
         byte[] without = LoadReportCodec.encode(report);

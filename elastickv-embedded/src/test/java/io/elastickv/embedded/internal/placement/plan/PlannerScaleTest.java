@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a round of decisions takes in a large cluster. There are more shards than slots: each slot is in several shards, which
- * the planner has no reason to notice as long as nothing is merged.
+ * What a round of decisions takes in a large cluster. There are more shards than slots: each slot is in several shards,
+ * which the planner has no reason to notice as long as nothing is merged.
  */
 final class PlannerScaleTest {
 

@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Load is spread only from nodes that are short of processors to nodes that are not; all else is done on idle nodes, too. */
+/**
+ * Load is spread only from nodes that are short of processors to nodes that are not; all else is done on idle nodes,
+ * too.
+ */
 final class ShortageTest {
 
     /** One core for each node. */
@@ -98,7 +101,10 @@ final class ShortageTest {
         assertThat(cluster.shards.get(3).slotCount()).isLessThan(100);
     }
 
-    /** As several nodes on one machine are, or all nodes of a cluster that is too small: batches would only become smaller. */
+    /**
+     * As several nodes on one machine are, or all nodes of a cluster that is too small: batches would only become
+     * smaller.
+     */
     @Test
     void nodesThatAreAllShortKeepWhatTheyHave() {
         SimulatedCluster cluster = hotShard();

@@ -49,7 +49,10 @@ final class SimulatedCluster {
     double failures;
     double writeShare = 0.5;
     double noise = 0.05;
-    /** The same for all slots of a shard, for some seconds: as on machines that are busy with something else now and then. */
+    /**
+     * The same for all slots of a shard, for some seconds: as on machines that are busy with something else now and
+     * then.
+     */
     double shardNoise;
 
     /** What a node's processors can do, as a cost; 0 if nodes do not say how much of it is in use. */

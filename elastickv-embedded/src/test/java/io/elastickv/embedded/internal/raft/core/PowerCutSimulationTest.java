@@ -6,8 +6,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Clusters whose machines all lose power at once although their logs are not synced, and which go on with what is left: what is
- * acknowledged from then on holds as ever. Replayed as in {@link SimulationTest}.
+ * Clusters whose machines all lose power at once although their logs are not synced, and which go on with what is left:
+ * what is acknowledged from then on holds as ever. Replayed as in {@link SimulationTest}.
  */
 @Tag("simulation")
 @Tag("slow")

@@ -251,7 +251,10 @@ class RaftMembershipTest {
         assertThat(two.core("n1").role()).isEqualTo(Role.FOLLOWER);
     }
 
-    /** The same, when the member has forgotten in a restart how much is committed, and joined without knowing the members. */
+    /**
+     * The same, when the member has forgotten in a restart how much is committed, and joined without knowing the
+     * members.
+     */
     @Test
     void whoMayBeRemovedCampaignsWhateverItKnowsToBeCommitted() {
         ScriptedCluster one = new ScriptedCluster(1);

@@ -120,8 +120,8 @@ final class ScriptedCluster {
     }
 
     /**
-     * What a replica begins with of a group that is split off at {@code index}, with its vote in the first term; for a node
-     * that was stopped.
+     * What a replica begins with of a group that is split off at {@code index}, with its vote in the first term; for a
+     * node that was stopped.
      */
     void plantBirth(String name, long index, HardState vote) {
         Node node = node(name);

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Changes the members of a {@link SimCluster}: adds learners on spare and wiped nodes, promotes, removes and replaces, the
- * leader too. It never leaves a configuration without a majority of members that can vote: what no algorithm survives is
- * not asked for.
+ * Changes the members of a {@link SimCluster}: adds learners on spare and wiped nodes, promotes, removes and replaces,
+ * the leader too. It never leaves a configuration without a majority of members that can vote: what no algorithm
+ * survives is not asked for.
  */
 final class SimAdmin {
 

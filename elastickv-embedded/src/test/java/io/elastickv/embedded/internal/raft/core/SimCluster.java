@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A cluster of {@link RaftCore}s in one thread on virtual time, with everything that can go wrong chosen by one seed:
  * messages lost, delayed, duplicated, reordered, links cut in one or both directions, processes paused, crashed and
- * restarted, slow disks, torn writes, lost memories, damaged checkpoints, wiped nodes, snapshots that come late or twice,
- * lies of the failure detector, transfers of leadership, changes of the members. {@link SimFaults} makes the trouble, {@link
- * SimAdmin} changes the members, {@link SimOracle} checks every step; after the faults stop the cluster must work again.
+ * restarted, slow disks, torn writes, lost memories, damaged checkpoints, wiped nodes, snapshots that come late or
+ * twice, lies of the failure detector, transfers of leadership, changes of the members. {@link SimFaults} makes the
+ * trouble, {@link SimAdmin} changes the members, {@link SimOracle} checks every step; after the faults stop the cluster
+ * must work again.
  */
 final class SimCluster {
 
@@ -299,7 +300,9 @@ final class SimCluster {
         return node != null && !lost.containsKey(member) && !node.impaired();
     }
 
-    /** Whether each configuration has a majority without {@code except}: otherwise nothing could ever be decided again. */
+    /**
+     * Whether each configuration has a majority without {@code except}: otherwise nothing could ever be decided again.
+     */
     boolean survive(Collection<Configuration> configurations, @Nullable String except) {
         for (Configuration c : configurations) {
             long available = c.voters().stream()

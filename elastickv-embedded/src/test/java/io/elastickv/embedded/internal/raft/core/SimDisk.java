@@ -20,7 +20,10 @@ final class SimDisk {
 
     /** The members that the replica was made with. */
     final Configuration born;
-    /** The end of the log, of terms up to this one, may be missing, until the core says that it has recovered; 0 otherwise. */
+    /**
+     * The end of the log, of terms up to this one, may be missing, until the core says that it has recovered; 0
+     * otherwise.
+     */
     long forgottenUpToTerm;
     /** What was durable before the memory was lost: it has been acknowledged. */
     final Map<Long, Long> forgotten = new TreeMap<>();

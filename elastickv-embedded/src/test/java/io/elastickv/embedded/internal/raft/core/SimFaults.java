@@ -215,8 +215,8 @@ final class SimFaults {
     }
 
     /**
-     * All machines go down at once, and none has synced its log: each has it up to a point of its own. Checkpoints are synced,
-     * so they may be ahead of it.
+     * All machines go down at once, and none has synced its log: each has it up to a point of its own. Checkpoints are
+     * synced, so they may be ahead of it.
      */
     private void cutThePower() {
         if (c.nodes.stream().anyMatch(SimNode::impaired)) {
@@ -356,8 +356,9 @@ final class SimFaults {
     }
 
     /**
-     * Two leaders, each with its own next configuration: the first is cut off and changes the members, alone with it; the
-     * next leader changes them as soon as it is elected, and can reach all but one, which in turn only the first can reach.
+     * Two leaders, each with its own next configuration: the first is cut off and changes the members, alone with it;
+     * the next leader changes them as soon as it is elected, and can reach all but one, which in turn only the first
+     * can reach.
      */
     private void rivals() {
         for (SimNode node : c.nodes) {

@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.SplittableRandom;
 
 /**
- * What a {@link SimCluster} has of its own if leaders read under leases: a clock for each node that runs at a speed of its own,
- * and hosts that hand events in before they look at the clock. Has its own random numbers, so that seeds without leases stay
- * what they are.
+ * What a {@link SimCluster} has of its own if leaders read under leases: a clock for each node that runs at a speed of
+ * its own, and hosts that hand events in before they look at the clock. Has its own random numbers, so that seeds
+ * without leases stay what they are.
  */
 final class SimLeases {
 
@@ -48,8 +48,8 @@ final class SimLeases {
     }
 
     /**
-     * The leader is cut off, or stands still; the others hear of it at once, some of them are restarted, and for as long as its
-     * lease may last they look for a successor while clients write to whoever leads, and read from it.
+     * The leader is cut off, or stands still; the others hear of it at once, some of them are restarted, and for as
+     * long as its lease may last they look for a successor while clients write to whoever leads, and read from it.
      *
      * @return whether there was one
      */

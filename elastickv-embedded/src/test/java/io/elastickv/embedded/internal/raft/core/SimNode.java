@@ -9,9 +9,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of a {@link SimCluster} with one replica: the host of a {@link RaftCore}, with its state machine and clients. The
- * disk writes one group at a time, in order; a crash keeps a random prefix of what was not reported durable yet. A node
- * that is wiped goes on as another member.
+ * A node of a {@link SimCluster} with one replica: the host of a {@link RaftCore}, with its state machine and clients.
+ * The disk writes one group at a time, in order; a crash keeps a random prefix of what was not reported durable yet. A
+ * node that is wiped goes on as another member.
  */
 final class SimNode {
 
@@ -463,7 +463,9 @@ final class SimNode {
 
     // ---------------------------------------------------------------------------------------------- snapshots
 
-    /** Writes a checkpoint of the state as it is now; when it is durable the log is given up to one of those there are. */
+    /**
+     * Writes a checkpoint of the state as it is now; when it is durable the log is given up to one of those there are.
+     */
     void checkpoint() {
         if (checkpointing || core().stateLost() || appliedIndex == 0) {
             return;

@@ -10,7 +10,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Raft's safety properties (Ongaro, figure 3.2) over a whole simulated cluster, checked at the event that breaks them. */
+/**
+ * Raft's safety properties (Ongaro, figure 3.2) over a whole simulated cluster, checked at the event that breaks them.
+ */
 final class SimOracle {
 
     /** A property does not hold. */
@@ -164,7 +166,9 @@ final class SimOracle {
         changesCommitted++;
     }
 
-    /** What may be in effect for somebody who has an entry at {@code index}: what is committed there, or proposed since. */
+    /**
+     * What may be in effect for somebody who has an entry at {@code index}: what is committed there, or proposed since.
+     */
     Collection<Configuration> possible(long index) {
         Set<Configuration> all = new HashSet<>();
         all.add(configurations.floorEntry(index).getValue());

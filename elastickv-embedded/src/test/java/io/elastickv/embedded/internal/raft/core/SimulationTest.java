@@ -6,8 +6,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Many seeds of {@link SimCluster}. A failing seed says how to run it alone: {@code -Dsim.seed=N}. {@code
- * -Dsim.seeds=N} runs more of them, {@code -Dsim.first=N} others.
+ * Many seeds of {@link SimCluster}. A failing seed says how to run it alone: {@code -Dsim.seed=N}.
+ * {@code -Dsim.seeds=N} runs more of them, {@code -Dsim.first=N} others.
  */
 @Tag("simulation")
 @Tag("slow")

@@ -18,7 +18,10 @@ class SimulatorTeethTest {
 
     private static final int SEEDS = Integer.getInteger("sim.teeth", 4_000);
 
-    /** The seeds that showed what is rare when it was searched last. They are tried first; if they do not show it any more, all are. */
+    /**
+     * The seeds that showed what is rare when it was searched last. They are tried first; if they do not show it any
+     * more, all are.
+     */
     private static final Map<Broken, Integer> SHOWN_BY = Map.of(
             Broken.OLD_TERMS_COMMITTED_BY_COUNTING, 67,
             Broken.FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY, 966,

@@ -252,8 +252,9 @@ class LogCompactionTest {
     }
 
     /**
-     * Lives of equal layout: where a torn frame was not written, records of an earlier life, or of an earlier torn frame, begin
-     * at the very places where its own would. A record as long as the opening mark's frame makes it so after a restart too.
+     * Lives of equal layout: where a torn frame was not written, records of an earlier life, or of an earlier torn
+     * frame, begin at the very places where its own would. A record as long as the opening mark's frame makes it so
+     * after a restart too.
      */
     @Test
     void hazardL2RecordsOfAnEarlierLifeAreNotTakenIntoATornFrame() {

@@ -24,7 +24,10 @@ class LogFaultTest {
 
     private static final Path DIRECTORY = Path.of("log");
 
-    /** How often the random tests run; more in a soak. Each failure names its seed, and a log that is stepped repeats it. */
+    /**
+     * How often the random tests run; more in a soak. Each failure names its seed, and a log that is stepped repeats
+     * it.
+     */
     private static final int ROUNDS = Integer.getInteger("log.rounds", 1);
 
     /** A log and what was asked of it: the model after each batch, and how many batches were acknowledged. */

@@ -11,7 +11,9 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
-/** What a log must hold, kept the obvious way; also a source of random batches that a correct Raft core could ask for. */
+/**
+ * What a log must hold, kept the obvious way; also a source of random batches that a correct Raft core could ask for.
+ */
 final class Model {
 
     /** One group. */

@@ -18,13 +18,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The log beside the plainest loop that does the same: append records of 100 bytes, fdatasync after every group of 1, 16, 64,
- * 256. One thread has a group's size outstanding at the log, for 8 Raft groups in turn: in one batch, as a Raft group that is
- * under load submits what has gathered, so that both sync the same number of records at a time ("batches"); or in a batch per
- * record, as fast as they are free again, so that the log has to find the groups by itself, and a sync takes what is there
- * ("singly"). Bases follow, so that segments are freed and written again, as in a node. All take turns of a quarter of a
- * second in one run, as neighbours on the machine come and go; the ratio is the median of those of the turns. A main, not a
- * test; arguments: the directory to work in, the turns for each size (20). Takes about a minute.
+ * The log beside the plainest loop that does the same: append records of 100 bytes, fdatasync after every group of 1,
+ * 16, 64, 256. One thread has a group's size outstanding at the log, for 8 Raft groups in turn: in one batch, as a Raft
+ * group that is under load submits what has gathered, so that both sync the same number of records at a time
+ * ("batches"); or in a batch per record, as fast as they are free again, so that the log has to find the groups by
+ * itself, and a sync takes what is there ("singly"). Bases follow, so that segments are freed and written again, as in
+ * a node. All take turns of a quarter of a second in one run, as neighbours on the machine come and go; the ratio is
+ * the median of those of the turns. A main, not a test; arguments: the directory to work in, the turns for each size
+ * (20). Takes about a minute.
  */
 final class NodeLogBenchmark {
 
