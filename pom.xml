@@ -467,6 +467,11 @@
                     <artifactId>cyclonedx-maven-plugin</artifactId>
                     <version>2.9.3</version>
                 </plugin>
+                <plugin>
+                    <groupId>com.github.siom79.japicmp</groupId>
+                    <artifactId>japicmp-maven-plugin</artifactId>
+                    <version>0.27.0</version>
+                </plugin>
             </plugins>
         </pluginManagement>
 
@@ -642,6 +647,46 @@
                                 <phase>package</phase>
                                 <goals>
                                     <goal>makeAggregateBom</goal>
+                                </goals>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <!-- In the modules that have the public classes of the released version: see docs/releasing.md. -->
+        <profile>
+            <id>compatibility</id>
+            <activation>
+                <file>
+                    <exists>src/test/released/api.jar</exists>
+                </file>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>com.github.siom79.japicmp</groupId>
+                        <artifactId>japicmp-maven-plugin</artifactId>
+                        <configuration>
+                            <oldVersion>
+                                <file>
+                                    <path>${project.basedir}/src/test/released/api.jar</path>
+                                </file>
+                            </oldVersion>
+                            <parameter>
+                                <excludes>
+                                    <exclude>io.elastickv.*.internal</exclude>
+                                </excludes>
+                                <onlyModified>true</onlyModified>
+                                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                                <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+                            </parameter>
+                        </configuration>
+                        <executions>
+                            <execution>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>cmp</goal>
                                 </goals>
                             </execution>
                         </executions>

@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import org.awaitility.Awaitility;
 
 /**
  * A cluster of three whose data was written by commit 4d3ea7a: {@link #main}, run against the classes of that commit,
@@ -42,7 +44,8 @@ final class ReleasedCluster {
         cluster.setAutomation(Automation.OFF, PATIENCE);
         KeyValueStore store = node.store();
         write(store, 0, KEYS / 2);
-        store.put(key("large"), Bytes.copyOf(new byte[LARGE_BYTES]));
+        store.put(key("large"), binary(LARGE_BYTES));
+        store.put(binary(256), binary(0));
         int right = cluster.splitShard(0, cluster.shardOfSlot(0).slots().get(0).first() + 1000, PATIENCE);
         write(store, KEYS / 2, KEYS);
         cluster.mergeShards(0, PATIENCE);
@@ -50,6 +53,10 @@ final class ReleasedCluster {
         node.backups().exportTo(directory.resolve("backup"), PATIENCE);
         for (int i = 0; i < KEYS; i += 4) {
             store.delete(key("k" + i));
+        }
+        // Copies of the catalog are saved every few seconds.
+        for (int i = 1; i <= NODES; i++) {
+            Awaitility.await().until(directory.resolve("n" + i + "/catalog").toFile()::exists);
         }
         System.out.println("written, after shard " + right);
         Runtime.getRuntime().halt(137);
@@ -94,10 +101,12 @@ final class ReleasedCluster {
                 assertThat(found).isEmpty();
             } else {
                 assertThat(found.orElseThrow().value()).isEqualTo(value(i));
-                assertThat(found.orElseThrow().expiresAt().isPresent()).isEqualTo(i % 2 != 0);
+                assertThat(found.orElseThrow().expiresAt())
+                        .isEqualTo(i % 2 == 0 ? Optional.empty() : Optional.of(LATE));
             }
         }
-        assertThat(store.get(key("large")).orElseThrow().value().length()).isEqualTo(LARGE_BYTES);
+        assertThat(store.get(key("large")).orElseThrow().value()).isEqualTo(binary(LARGE_BYTES));
+        assertThat(store.get(binary(256)).orElseThrow().value()).isEqualTo(binary(0));
         assertThat(store.get(key("count")).orElseThrow().value()).isEqualTo(Bytes.utf8("" + KEYS));
     }
 
@@ -107,5 +116,14 @@ final class ReleasedCluster {
 
     private static Bytes value(int i) {
         return Bytes.utf8(("value " + i + " ").repeat(10 + i % 20));
+    }
+
+    /** All values of a byte, in turn. */
+    private static Bytes binary(int length) {
+        byte[] bytes = new byte[length];
+        for (int i = 0; i < length; i++) {
+            bytes[i] = (byte) i;
+        }
+        return Bytes.copyOf(bytes);
     }
 }
