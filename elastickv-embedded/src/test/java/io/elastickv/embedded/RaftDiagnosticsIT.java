@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.management.Attribute;
 import javax.management.JMException;
 import javax.management.MBeanServer;
@@ -81,13 +82,13 @@ class RaftDiagnosticsIT {
         int port = FreePorts.choose();
         try (ElastickvNode node = builder().probePort(port).start()) {
             node.awaitReady(PATIENCE);
-            StringBuffer answers = new StringBuffer();
+            List<String> answers = new CopyOnWriteArrayList<>();
             InetAddress loopback = InetAddress.getLoopbackAddress();
             Probe probe = new Probe();
-            probe.setDefaultResponseHandler(answer -> answers.append(new String(answer.bytes(), UTF_8)));
+            probe.setDefaultResponseHandler(answer -> answers.add(new String(answer.bytes(), UTF_8)));
             probe.start(
                     List.of(loopback), loopback, port, 0, 5_000, "jmx=RAFT.role,lead", null, false, null, false, true);
-            assertThat(answers).contains("RAFT.shard-1=[role = Leader, leader = shown]");
+            assertThat(String.join("", answers)).contains("RAFT.shard-1=[role = Leader, leader = shown]");
         }
     }
 

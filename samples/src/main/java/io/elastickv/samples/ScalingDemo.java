@@ -131,7 +131,6 @@ public final class ScalingDemo implements Callable<Integer> {
     }
 
     private int run(LocalNodes nodes, ElastickvNode client, Recorder recorder) throws Exception {
-        ClusterView cluster = client.cluster();
         client.admin().setAutomation(Automation.ALL, TIMEOUT);
         Storm storm =
                 new Storm(List.of(client.asyncStore()), Storm.keysIn(any -> true, KEYS), Storm.uniform(KEYS), 0.5);
