@@ -1,16 +1,18 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
     <modelVersion>4.0.0</modelVersion>
 
     <groupId>io.elastickv</groupId>
     <artifactId>elastickv-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
     <packaging>pom</packaging>
 
     <name>Elastickv</name>
     <description>An elastic, strongly consistent key-value store to embed in a Java application.</description>
+    <url>${repository.url}</url>
 
     <licenses>
         <license>
@@ -19,7 +21,23 @@
         </license>
     </licenses>
 
+    <developers>
+        <developer>
+            <id>maintainers</id>
+            <name>The Elastickv maintainers</name>
+            <url>${repository.url}</url>
+        </developer>
+    </developers>
+
+    <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false"
+         child.scm.developerConnection.inherit.append.path="false">
+        <url>${repository.url}</url>
+        <connection>scm:git:${repository.url}.git</connection>
+        <developerConnection>scm:git:${repository.url}.git</developerConnection>
+    </scm>
+
     <modules>
+        <module>elastickv-bom</module>
         <module>elastickv-api</module>
         <module>elastickv-embedded</module>
         <module>elastickv-redis-adapter</module>
@@ -28,6 +46,9 @@
     </modules>
 
     <properties>
+        <revision>0.1.0-SNAPSHOT</revision>
+        <!-- A placeholder until the project has a public repository; nothing is signed with it. -->
+        <repository.url>https://elastickv.example/elastickv</repository.url>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
         <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
         <maven.compiler.release>17</maven.compiler.release>
@@ -472,10 +493,38 @@
                     <artifactId>japicmp-maven-plugin</artifactId>
                     <version>0.27.0</version>
                 </plugin>
+                <plugin>
+                    <groupId>org.codehaus.mojo</groupId>
+                    <artifactId>flatten-maven-plugin</artifactId>
+                    <version>1.7.3</version>
+                    <configuration>
+                        <flattenMode>resolveCiFriendliesOnly</flattenMode>
+                        <updatePomFile>true</updatePomFile>
+                        <outputDirectory>${project.build.directory}</outputDirectory>
+                    </configuration>
+                </plugin>
+                <plugin>
+                    <groupId>org.apache.maven.plugins</groupId>
+                    <artifactId>maven-gpg-plugin</artifactId>
+                    <version>3.2.8</version>
+                </plugin>
             </plugins>
         </pluginManagement>
 
         <plugins>
+            <!-- Writes the version into the poms that are installed. -->
+            <plugin>
+                <groupId>org.codehaus.mojo</groupId>
+                <artifactId>flatten-maven-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <phase>process-resources</phase>
+                        <goals>
+                            <goal>flatten</goal>
+                        </goals>
+                    </execution>
+                </executions>
+            </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-enforcer-plugin</artifactId>
@@ -611,7 +660,13 @@
 
         <profile>
             <id>release</id>
+            <properties>
+                <revision>0.1.0</revision>
+                <!-- A folder with the layout and the checksums of a repository; nothing is uploaded. -->
+                <altDeploymentRepository>release::file:${maven.multiModuleProjectDirectory}/target/release</altDeploymentRepository>
+            </properties>
             <build>
+                <defaultGoal>deploy</defaultGoal>
                 <plugins>
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
@@ -629,6 +684,10 @@
                         <artifactId>maven-javadoc-plugin</artifactId>
                         <configuration>
                             <notimestamp>true</notimestamp>
+                            <legacyMode>true</legacyMode>
+                            <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
+                            <!-- The builders name internal classes, which are not among the sources then. -->
+                            <additionalOptions>-sourcepath "${project.build.sourceDirectory}"</additionalOptions>
                             <doclint>all,-missing</doclint>
                         </configuration>
                         <executions>
@@ -687,6 +746,54 @@
                                 <phase>verify</phase>
                                 <goals>
                                     <goal>cmp</goal>
+                                </goals>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
+            <id>sign</id>
+            <activation>
+                <property>
+                    <name>env.MAVEN_GPG_KEY</name>
+                </property>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-enforcer-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>public-repository</id>
+                                <goals>
+                                    <goal>enforce</goal>
+                                </goals>
+                                <configuration>
+                                    <rules>
+                                        <requireProperty>
+                                            <property>repository.url</property>
+                                            <regex>(?!.*\.example/).*</regex>
+                                            <regexMessage>Set repository.url in pom.xml first.</regexMessage>
+                                        </requireProperty>
+                                    </rules>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-gpg-plugin</artifactId>
+                        <configuration>
+                            <signer>bc</signer>
+                        </configuration>
+                        <executions>
+                            <execution>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>sign</goal>
                                 </goals>
                             </execution>
                         </executions>

@@ -7,7 +7,7 @@
     <parent>
         <groupId>io.elastickv</groupId>
         <artifactId>elastickv-parent</artifactId>
-        <version>0.1.0-SNAPSHOT</version>
+        <version>${revision}</version>
     </parent>
 
     <artifactId>elastickv-benchmarks</artifactId>
@@ -15,6 +15,8 @@
     <description>Measures a whole cluster; built with everything else so that it cannot rot.</description>
 
     <properties>
+        <maven.deploy.skip>true</maven.deploy.skip>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
         <module.name>io.elastickv.benchmarks</module.name>
         <maven.deploy.skip>true</maven.deploy.skip>
     </properties>

@@ -7,7 +7,7 @@
     <parent>
         <groupId>io.elastickv</groupId>
         <artifactId>elastickv-parent</artifactId>
-        <version>0.1.0-SNAPSHOT</version>
+        <version>${revision}</version>
     </parent>
 
     <artifactId>elastickv-redis-adapter</artifactId>

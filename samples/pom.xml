@@ -7,7 +7,7 @@
     <parent>
         <groupId>io.elastickv</groupId>
         <artifactId>elastickv-parent</artifactId>
-        <version>0.1.0-SNAPSHOT</version>
+        <version>${revision}</version>
     </parent>
 
     <artifactId>elastickv-samples</artifactId>
@@ -15,6 +15,8 @@
     <description>A demo cluster and an interactive client, each as one executable jar.</description>
 
     <properties>
+        <maven.deploy.skip>true</maven.deploy.skip>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
         <module.name>io.elastickv.samples</module.name>
         <maven.deploy.skip>true</maven.deploy.skip>
     </properties>

@@ -7,7 +7,7 @@
     <parent>
         <groupId>io.elastickv</groupId>
         <artifactId>elastickv-parent</artifactId>
-        <version>0.1.0-SNAPSHOT</version>
+        <version>${revision}</version>
         <relativePath>../../pom.xml</relativePath>
     </parent>
 
@@ -16,6 +16,8 @@
     <description>Measures RheaKV and Hazelcast beside Elastickv; built with -Ppeers, as they are large.</description>
 
     <properties>
+        <maven.deploy.skip>true</maven.deploy.skip>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
         <module.name>io.elastickv.benchmarks.peers</module.name>
         <maven.deploy.skip>true</maven.deploy.skip>
         <!-- The peers' own dependencies do not converge, and nothing of this module is shipped. -->
