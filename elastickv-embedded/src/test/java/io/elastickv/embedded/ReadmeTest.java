@@ -18,11 +18,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The snippet that every reader tries first compiles as it stands, and runs with the flags that stand beside it. */
+/** The snippet that every reader tries first compiles as it stands, and runs without flags. */
 @Timeout(120)
 class ReadmeTest {
 
-    private static final int MAX_LINES = 17;
+    private static final int MAX_LINES = 15;
     private static final Pattern SNIPPET = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
     private static final Pattern CLASS = Pattern.compile("class (\\w+)");
     private static final Pattern FLAG = Pattern.compile("--[a-z][-a-z]+=[^\\s`]+");
@@ -30,19 +30,19 @@ class ReadmeTest {
     @TempDir
     Path directory;
 
-    private static String readme() throws IOException {
+    private static String page(String name) throws IOException {
         Path here = Path.of("").toAbsolutePath();
         for (Path parent = here; parent != null; parent = parent.getParent()) {
-            Path file = parent.resolve("README.md");
+            Path file = parent.resolve(name);
             if (Files.exists(file) && Files.exists(parent.resolve("elastickv-embedded"))) {
                 return Files.readString(file);
             }
         }
-        throw new IOException("no README.md of the project above " + here);
+        throw new IOException("no " + name + " of the project above " + here);
     }
 
     private static String snippet() throws IOException {
-        Matcher matcher = SNIPPET.matcher(readme());
+        Matcher matcher = SNIPPET.matcher(page("README.md"));
         assertThat(matcher.find()).as("a ```java block").isTrue();
         return matcher.group(1);
     }
@@ -55,10 +55,10 @@ class ReadmeTest {
 
     /** The flags that the section on them names; those for newer JVMs only where they are understood. */
     private static List<String> flags() throws IOException {
-        String readme = readme();
-        int start = readme.indexOf("## JVM flags");
+        String page = page("docs/embedding.md");
+        int start = page.indexOf("## JVM flags");
         assertThat(start).as("the section on flags").isPositive();
-        String section = readme.substring(start, readme.indexOf("\n## ", start + 1));
+        String section = page.substring(start, page.indexOf("\n## ", start + 1));
         List<String> flags = new ArrayList<>();
         for (Matcher matcher = FLAG.matcher(section); matcher.find(); ) {
             String flag = matcher.group();
@@ -106,15 +106,25 @@ class ReadmeTest {
     }
 
     @Test
-    void theSnippetRunsWithTheFlagsThatStandBesideIt() throws Exception {
-        String source = snippet();
+    void theSnippetRunsWithoutFlags() throws Exception {
+        assertRuns(snippet(), List.of());
+    }
+
+    @Test
+    void theDefaultStorageRunsWithTheFlagsOfTheManual() throws Exception {
+        String source = snippet().replace(".storage(StorageEngine.HEAP)", "");
+        assertThat(source).isNotEqualTo(snippet());
+        assertRuns(source, flags());
+    }
+
+    private void assertRuns(String source, List<String> flags) throws Exception {
         // The default port may be in use on a machine that runs tests.
         String elsewhere = source.replace(".start()", ".address(\"127.0.0.1\", " + FreePorts.choose() + ").start()");
         assertThat(elsewhere).isNotEqualTo(source);
         Path classes = compile(elsewhere, "elsewhere");
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(flags());
+        command.addAll(flags);
         command.add("-cp");
         command.add(classes + System.getProperty("path.separator") + classPath());
         command.add(className(source));
