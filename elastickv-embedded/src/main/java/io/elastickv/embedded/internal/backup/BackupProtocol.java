@@ -10,9 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the node that exports asks of the leaders. Every request begins with {@code version u8 | export i64 | shard
- * i32}, every answer with {@code version u8 | granted u8}; one that is not granted goes on with {@code term i64 |
- * leader text | reason text}, a text being its length in bytes (u16) and UTF-8.
+ * The RPC messages between an exporting node and the shards' leaders. Every request begins with {@code version u8 |
+ * export i64 | shard i32}, every answer with {@code version u8 | granted u8}; one that is not granted goes on with
+ * {@code term i64 | leader text | reason text}, a text being its length in bytes (u16) and UTF-8.
  *
  * <pre>
  * prepare:                     answer: as freeze      does it lead, and has it a majority?

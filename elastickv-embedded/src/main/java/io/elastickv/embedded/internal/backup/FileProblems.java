@@ -7,7 +7,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** What the disk says, in words that tell what to do. */
+/** Turns I/O errors into messages that say what to do. */
 final class FileProblems {
 
     private FileProblems() {}

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a node begins to take part once its cluster is known: it learns who the others are and which shard owns what,
- * then its replicas start. Done once, by one thread.
+ * Brings a node into service once its cluster is known: loads members and routes, then starts the replicas. Done once,
+ * by one thread.
  */
 final class Bootstrap {
 

@@ -36,10 +36,7 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 
-/**
- * What a node that keeps data has and a storage-less one has not: its directory and its log, the replicas that are made
- * of them, their checkpoints, and what splits hand over. Thread-safe.
- */
+/** The parts that only a node with storage has: directory, log, replicas and checkpoints. Thread-safe. */
 public final class NodeStorage implements AutoCloseable {
 
     private static final long REPAIR_MILLIS = 200;

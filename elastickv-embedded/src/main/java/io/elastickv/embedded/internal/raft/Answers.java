@@ -4,7 +4,10 @@ import io.elastickv.embedded.internal.common.GroupName;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells callers outcomes. Whoever asked may fail on the answer: neither the replica nor the next one is to suffer. */
+/**
+ * Delivers outcomes to callbacks. Whoever asked may fail on the answer: neither the replica nor the next one is to
+ * suffer.
+ */
 final class Answers {
 
     private static final Logger LOG = LoggerFactory.getLogger(Answers.class);

@@ -1,8 +1,6 @@
 package io.elastickv.embedded.internal.raft;
 
-/**
- * Has a group ticked: with every tick of its loop, or only at its deadline while it is quiescent. On the group's loop.
- */
+/** Ticks a group: on every tick of its loop, or only at its deadline while it is quiescent. On the group's loop. */
 final class GroupTimer {
 
     private final EventLoop loop;

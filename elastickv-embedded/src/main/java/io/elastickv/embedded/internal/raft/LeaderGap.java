@@ -4,9 +4,9 @@ import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.core.Role;
 
 /**
- * Tells when those who ask had better wait here for some milliseconds: while the leadership is handed over, and from
- * then on until the next leader is known; also while this replica is a candidate. Whoever is sent away meanwhile knows
- * no better place to go, and comes again after a pause that is longer than all of that takes. On the group's loop.
+ * Detects short gaps in leadership (a transfer, or an own campaign), in which requests wait instead of being refused.
+ * Whoever is sent away meanwhile knows no better place to go, and comes again after a pause that is longer than all of
+ * that takes. On the group's loop.
  */
 final class LeaderGap {
 

@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.raft.core.Role;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Who leads a group, as far as others than its replicas have a say in it. On the group's loop. */
+/** Lets the node influence who leads a group: campaigns, transfers and the preferred leader. On the group's loop. */
 public final class Leadership {
 
     /** What a replica gets, and applies, within milliseconds. */

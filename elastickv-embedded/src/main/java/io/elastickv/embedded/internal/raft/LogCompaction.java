@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.raft.core.Role;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Lets go of the part of a group's log that copies of its state have. On the group's loop. */
+/** Releases the part of a group's log that checkpoints cover. On the group's loop. */
 final class LogCompaction {
 
     /** Whoever was not heard of for so long is not following: longer than any heartbeat interval. */

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a group writes to the log, and what waits until that is durable: the core, which counts its own copy only then,
- * and messages that acknowledge. On the group's loop.
+ * Tracks a group's log writes, and holds back acknowledgements and the leader's own match index until they are durable.
+ * On the group's loop.
  */
 final class LogWrites {
 

@@ -7,8 +7,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells others what they may know of a replica: its status, and the listener who leads and who the members are. On the
- * group's loop, but for {@link #status()}.
+ * Publishes a replica's status to other threads, and changes of leader and members to the listener. On the group's
+ * loop, but for {@link #status()}.
  */
 final class StatusPublisher {
 

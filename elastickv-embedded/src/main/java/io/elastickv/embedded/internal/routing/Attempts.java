@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How one attempt of an operation reaches a replica of the shard, the one here or one elsewhere, and what comes back.
- * On the loop of the shard's client.
+ * Sends one attempt of an operation to a local or remote replica, and interprets the answer. On the loop of the shard's
+ * client.
  */
 final class Attempts {
 

@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import java.time.Duration;
 
-/** What callers are told when their operation at one shard fails: where, why, and whether it may have had an effect. */
+/** Builds the exceptions of failed operations: where, why, and whether they may have had an effect. */
 final class Failures {
 
     private static final Duration RETRY_AFTER = Duration.ofMillis(20);

@@ -11,10 +11,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that is known of who owns what, slot by slot, from which the tables are made. Claims may come in any order, late
- * or more than once, and may tell of some of a shard's slots only: each slot has the owner of the largest epoch that
- * any claim for it had. That of an older epoch is of use as well: the shard that had the slot last is nearest to who
- * has it now. Not thread-safe.
+ * Collects claims of slot ownership, from which route tables are built. Claims may come in any order, late or more than
+ * once, and may tell of some of a shard's slots only: each slot has the owner of the largest epoch that any claim for
+ * it had. That of an older epoch is of use as well: the shard that had the slot last is nearest to who has it now. Not
+ * thread-safe.
  *
  * <p>Kept by runs of slots with the same owner, as a table is made within the apply of a split, while callers wait.
  */

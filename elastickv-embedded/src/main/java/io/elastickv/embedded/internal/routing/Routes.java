@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the way to one shard needs to know of all of them. Thread-safe; nothing blocks. */
+/** The routing information that a shard's client needs of other shards. Thread-safe; nothing blocks. */
 interface Routes {
 
     /** Who owns what; null until that is known. */

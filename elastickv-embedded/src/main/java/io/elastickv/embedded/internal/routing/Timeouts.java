@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import java.time.Duration;
 
-/** How long callers want to wait. */
+/** Converts the timeouts of callers. */
 public final class Timeouts {
 
     private static final Duration FOR_EVER = Duration.ofDays(365);

@@ -30,8 +30,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What each command does to the store. An entry whose expiry time has come is treated as absent and removed when met.
- * The result must not depend on whether such an entry is still there: only on the log.
+ * Applies commands to the store. An entry whose expiry time has come is treated as absent and removed when met. The
+ * result must not depend on whether such an entry is still there: only on the log.
  */
 final class CommandExecutor {
 

@@ -6,8 +6,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica has to do: exact counts of reads and writes by slot, of bytes, and how long applying takes. Each
- * second {@link #roll} makes exponentially weighted means of them. Keys are only counted in slots that are hot.
+ * Measures a replica's load: exact counts of reads and writes by slot, bytes, and apply time. Each second {@link #roll}
+ * makes exponentially weighted means of them. Keys are only counted in slots that are hot.
  *
  * <p>Counting costs a few nanoseconds and waits for nobody, see {@link SlotCounters}. A reading is made from the counts
  * by whoever asks for it, and does not disturb those who count.

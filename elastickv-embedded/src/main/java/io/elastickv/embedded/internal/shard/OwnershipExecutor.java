@@ -12,8 +12,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the commands do that change which slots a shard owns: they split some off, give some to another shard or take
- * them in. Each gives the machine another state. For the apply thread, if nothing else is said.
+ * Applies the commands that change slot ownership: split, give and absorb. Each gives the machine another state. For
+ * the apply thread, if nothing else is said.
  */
 final class OwnershipExecutor {
 

@@ -5,8 +5,8 @@ import io.elastickv.embedded.internal.command.CommandResult.BatchDone;
 import io.elastickv.embedded.internal.command.CommandResult.Written;
 
 /**
- * How large results are that carry values. What is forgotten depends on it, so it is a function of the result alone,
- * and never changes: the figures of the heap are those of a 64-bit JVM with compressed references, rounded up.
+ * Computes the sizes of results that carry values. What is forgotten depends on it, so it is a function of the result
+ * alone, and never changes: the figures of the heap are those of a 64-bit JVM with compressed references, rounded up.
  */
 final class ResultSizes {
 

@@ -12,9 +12,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store's apply thread has to do for a capture: to end it in its buckets, and to free what was kept for it
- * alone. The store whose state is captured has one; another store has one if buckets passed to it in the middle of a
- * capture.
+ * The apply thread's side of a capture: ends it in the buckets, and frees its copies. The store whose state is captured
+ * has one; another store has one if buckets passed to it in the middle of a capture.
  */
 final class CaptureKeeper {
 

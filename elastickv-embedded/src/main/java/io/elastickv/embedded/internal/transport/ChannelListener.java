@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Set;
 
 /**
- * What a node hears from its network.
+ * Receives the events and group messages of a node's network.
  *
  * <p>Called on transport threads and event loops: a method must not block and must be quick, it holds up everything
  * else that comes from the same peer. What it throws is counted and logged, and stops nothing.

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits to be sent to one peer. Any thread adds, one thread takes; nobody waits for more than a copy of bytes.
+ * The send queue for one peer. Any thread adds, one thread takes; nobody waits for more than a copy of bytes.
  *
  * <p>Small items are written at once into the frame being filled, so what several threads and groups add between two
  * sends leaves as one frame. Large items wait whole and leave in chunks, one chunk after each frame of small items, so

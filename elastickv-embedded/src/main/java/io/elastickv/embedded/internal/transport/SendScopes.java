@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.transport;
 import java.util.Arrays;
 
 /**
- * Which senders a thread has work for but has not woken yet: so that what it adds in one go costs one wake-up per peer.
- * All state is the calling thread's own.
+ * Defers the wake-ups of senders, so that a thread's batch of messages costs one wake-up per peer. All state is the
+ * calling thread's own.
  */
 final class SendScopes {
     private final ThreadLocal<Scope> scopes = ThreadLocal.withInitial(Scope::new);

@@ -5,8 +5,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the application's code runs, whatever calls it: on the executor that it has chosen, or else on threads of the
- * node. Thread-safe.
+ * Runs the application's callbacks, on its executor if it gave one and otherwise on the node's threads. Thread-safe.
  */
 public final class Callbacks {
 

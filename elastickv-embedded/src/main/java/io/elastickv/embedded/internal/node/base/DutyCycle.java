@@ -4,10 +4,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/**
- * Lets long work in the background leave the processors and the disk to what somebody waits for: a stretch of work is
- * followed by a pause in proportion to it. Thread-safe.
- */
+/** Throttles long background work: each stretch of work is followed by a pause in proportion to it. Thread-safe. */
 public final class DutyCycle {
 
     /** Short beside what a request takes, long beside what a thread's switch costs. */

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Which nodes there are and what they said of themselves. Thread-safe. */
+/** The known nodes, with the last status of each. Thread-safe. */
 public final class Peers {
 
     private final String self;

@@ -5,8 +5,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 
 /**
- * What a node does every now and then, all on one beat: waking a thread costs more than most of these tasks. Tasks are
- * added by any thread, and run by one.
+ * Runs a node's periodic tasks on one timer, as waking a thread costs more than most of them. Tasks are added by any
+ * thread, and run by one.
  */
 final class PeriodicTasks {
 

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node.base;
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
-/** What the JVM says of processors. Thread-safe. */
+/** Reads processor usage from the JVM. Thread-safe. */
 final class Processors {
 
     /** Each answer of the JVM is about the time since the last one, whoever asked: nodes in one process share them. */

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node.base;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** Does something when it is asked to, unless it did so a moment ago. Thread-safe. */
+/** Runs a task on request, at most once in an interval. Thread-safe. */
 public final class Throttle {
 
     private final Runnable task;

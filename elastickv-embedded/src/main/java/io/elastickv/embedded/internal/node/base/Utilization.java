@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
- * Which part of its capacity a node has in use, as a mean over some seconds. The scarcest resource counts: all its
+ * Measures the used fraction of a node's capacity, averaged over some seconds. The scarcest resource counts: all its
  * processors, whoever uses them; its busiest event loop, as a shard has only one; its disk; its network. A loop that
  * has work but no processor is busy, too. Not thread-safe.
  */

@@ -5,7 +5,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** By which clock, and how, a thread waits that may block: the seam at which simulations let time pass. Thread-safe. */
+/** A clock and blocking waits, which simulations replace. Thread-safe. */
 public interface Waiting {
 
     /** Waits as threads do. */

@@ -5,8 +5,8 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.nio.ByteBuffer;
 
 /**
- * How a replica fetches the state of another: it asks for a checkpoint, gets the manifest and a lease on its files, and
- * reads them piece by piece, as many at a time as it likes to have on the way. All calls are of the fetching side.
+ * The RPC messages of a snapshot transfer: the receiver opens a checkpoint, gets its manifest and a lease on its files,
+ * and reads them in pipelined chunks. All calls are of the fetching side.
  *
  * <pre>
  * open:  version u8 = 1 | group i32 | leastIndex i64 | haveIndex i64

@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets other nodes read the checkpoints of this one, at a rate that leaves the disk and the network to the requests of
- * clients. A checkpoint that is being read is kept, and the log after it, until its reader is done and had some time to
- * catch up; or until nothing was heard of it for a while. Thread-safe.
+ * Serves this node's checkpoints to other nodes, rate-limited so that clients are not slowed down. A checkpoint that is
+ * being read is kept, and the log after it, until its reader is done and had some time to catch up; or until nothing
+ * was heard of it for a while. Thread-safe.
  */
 public final class SnapshotServer {
 

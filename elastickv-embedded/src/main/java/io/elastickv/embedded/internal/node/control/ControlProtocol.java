@@ -33,8 +33,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What nodes ask of a shard's leader besides reading and writing: the replicas' progress, and to hand its leadership
- * over.
+ * Client and server of the control RPCs to a shard's leader, such as replication progress and leadership transfer.
  *
  * <pre>
  * replication: shard i32           answer: leads u8 | count u16 | each: node text, leader u8, voter u8, match i64,

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells nodes that still have a replica of a shard that is gone for good to delete it. Whoever leads the catalog tells
- * its members; one that was away then, and that is a member no more, only says that it knows no leader, and has nobody
- * else to learn it from. Thread-safe; nothing blocks.
+ * Asks nodes to delete their replicas of shards that were merged away. Whoever leads the catalog tells its members; one
+ * that was away then, and that is a member no more, only says that it knows no leader, and has nobody else to learn it
+ * from. Thread-safe; nothing blocks.
  */
 public final class GoneShards {
 

@@ -10,9 +10,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the leader of one group says of its replicas, asked until all are complete or the time is over. A replica is
- * complete if it was heard since the first question, and has all that the leader had at the first answer: while there
- * are writes none is ever quite up to date. Used by one thread.
+ * Polls a group's leader until all replicas have caught up or the time is over. A replica is complete if it was heard
+ * since the first question, and has all that the leader had at the first answer: while there are writes none is ever
+ * quite up to date. Used by one thread.
  */
 final class GroupHealth {
 

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is left on this node of groups that have lost a majority, and how one of them goes on from the replica here.
+ * This node's side of recovering from a lost majority: reports its replicas, and restarts a group from one of them.
  *
  * <p>That replica becomes the only member of its group, under an identity that it never had: what the former members
  * say, should any of them come back, is for somebody who is no more, and nobody counts their votes. The version of the

@@ -5,7 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps what a node's directory holds, durably: {@link NodeDirectory} does. */
+/** Stores durably which replicas a node holds. */
 public interface ReplicaRecords {
 
     /** The identity of the directory. */

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a node whose directory knows no cluster gets into one: it forms a new one with the other seeds, or joins one that
- * is there; and how one gets back that was given up. Also the answers to others that do. Thread-safe.
+ * Brings a node into a cluster: forms one with the seeds, joins an existing one, or rejoins after removal. Also the
+ * answers to others that do. Thread-safe.
  */
 public final class ClusterEntry {
 

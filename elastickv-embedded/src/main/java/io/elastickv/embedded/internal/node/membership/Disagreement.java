@@ -10,10 +10,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What keeps initial members from forming a cluster, told so that it is clear which of them is to be corrected: what
- * most of those that are known were started with is taken for right.
- */
+/** Explains which initial member has the wrong settings, taking those of the majority as right. */
 final class Disagreement {
 
     private record Setting(String name, Function<Hello, Object> value, String rule) {}

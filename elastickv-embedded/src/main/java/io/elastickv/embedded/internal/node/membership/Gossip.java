@@ -29,9 +29,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the nodes tell one another of themselves: attributes, data directories, and the shards they lead with the
- * members of their groups, so that nodes without a replica of a shard know where to go. Only hints: whoever gets a
- * request decides by its own state. Thread-safe.
+ * Exchanges node status: attributes, directories, and the leaders and members of shards, which nodes without a replica
+ * need for routing. Only hints: whoever gets a request decides by its own state. Thread-safe.
  */
 public final class Gossip {
 

@@ -7,9 +7,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node says of itself to those that look for their cluster. Whoever has ever been a member of one says so from
- * the first answer on, long before its replicas are there: otherwise members that have lost their directories would
- * take it for a new one too, and form an empty cluster in the place of the one that it remembers. Thread-safe.
+ * Answers the hello of nodes that look for their cluster. Whoever has ever been a member of one says so from the first
+ * answer on, long before its replicas are there: otherwise members that have lost their directories would take it for a
+ * new one too, and form an empty cluster in the place of the one that it remembers. Thread-safe.
  */
 final class Greeting {
 

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way of a new node into a cluster: it asks one of the addresses after the other until a member lets it in or its
- * cluster refuses it. Asking again is harmless, as it is answered with the layout once the node is a member.
+ * Asks the given addresses in turn until a member admits this node or the cluster refuses it. Asking again is harmless,
+ * as it is answered with the layout once the node is a member.
  *
  * <p>Thread-safe; the outcome is told once.
  */

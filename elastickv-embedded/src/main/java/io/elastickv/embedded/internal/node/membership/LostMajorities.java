@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way out when a majority of a group's replicas is lost: finds out what is left, and lets the most complete replica
- * go on without the others. Only ever asked for by an operator. Thread-safe; its methods block.
+ * Coordinates the recovery from a lost majority: finds the most complete surviving replica and restarts the group from
+ * it. Only ever asked for by an operator. Thread-safe; its methods block.
  *
  * <p>Whether a majority is lost can only be told when every member that may have a replica was heard, or is said to be
  * lost: the group may have moved to others since, without those that are left here.

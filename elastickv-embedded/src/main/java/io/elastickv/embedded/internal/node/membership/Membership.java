@@ -39,10 +39,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * What a node knows and does about who is a member of what: which data directories stand for the cluster's members,
- * which replicas the groups have, those of them that are here, and the changes of groups that it leads. Thread-safe.
- */
+/** Tracks the members of the cluster and of each group, and makes or removes local replicas to match. Thread-safe. */
 public final class Membership implements Greeting.Members {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);

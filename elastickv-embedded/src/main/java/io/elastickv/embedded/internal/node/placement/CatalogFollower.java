@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the node act on what the catalog says: who is a member, which shard owns which slots, who shall lead; and tells
- * the application's listeners of operations. On the node's control thread.
+ * Applies changes of the catalog to this node's members, routes and preferred leaders, and fires their events. On the
+ * node's control thread.
  */
 public final class CatalogFollower implements CatalogMirror.Listener {
 

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What this node sees of the others, by gossip and by their reports. Thread-safe. */
+/** The driver's observations, taken from gossip and load reports. Thread-safe. */
 final class ClusterObservations implements Observations {
 
     private final String self;

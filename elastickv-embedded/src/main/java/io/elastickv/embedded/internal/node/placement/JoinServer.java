@@ -17,10 +17,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/**
- * Lets nodes into the cluster on behalf of its catalog: any member can be asked, and asks the one that leads the
- * catalog. Thread-safe.
- */
+/** Answers join requests on any member, by forwarding them to the catalog's leader. Thread-safe. */
 final class JoinServer {
 
     private static final long TIMEOUT_NANOS = 3_000_000_000L;

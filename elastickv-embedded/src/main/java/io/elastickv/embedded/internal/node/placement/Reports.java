@@ -21,10 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * What the nodes report of their loads: each tells the one that leads the catalog once a second, and that one puts the
- * reports together. Thread-safe.
- */
+/** Sends this node's load report to the catalog's leader once a second, and collects the reports there. Thread-safe. */
 final class Reports {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reports.class);

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps up with who leads the groups: by what those say that have a replica here, and by who is gone of those that
- * others told of. The routes follow it, and the application's listeners hear of it. Thread-safe.
+ * Tracks the leader of each group, from local replicas and from the loss of peers. The routes follow it, and the
+ * application's listeners hear of it. Thread-safe.
  */
 public final class LeaderTracker implements GroupListener {
 

@@ -19,9 +19,7 @@ import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * All that a node does about checkpoints: has them made, lets others read them, and reads those of others. Thread-safe.
- */
+/** Wires a node's checkpointer, snapshot server and snapshot fetcher. Thread-safe. */
 public final class NodeCheckpoints {
 
     public static final long POLL_MILLIS = 100;

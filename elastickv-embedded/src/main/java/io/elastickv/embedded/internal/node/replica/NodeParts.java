@@ -29,7 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
-/** What a node of the network makes its replicas of. */
+/** Makes the parts of replicas in a real node. */
 public record NodeParts(
         NodeConfig config,
         NodeDirectory directory,

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/** What a node makes its replicas of, for {@link ShardFactory}. Thread-safe. */
+/** The environment in which {@link ShardFactory} makes replicas; simulations have their own. Thread-safe. */
 public interface ReplicaParts {
 
     /** Where checkpoints are kept. */

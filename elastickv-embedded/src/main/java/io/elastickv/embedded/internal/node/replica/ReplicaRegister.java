@@ -16,8 +16,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which replicas the node's directory holds, under which keys, and how their shards began; what is said here of them is
- * durable. Changed by one thread at a time, read by any.
+ * The durable list of this node's replicas, with their keys and births. Changed by one thread at a time, read by any.
  */
 final class ReplicaRegister {
 

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees to it that the shards led here remember no more for retries than {@link SessionLimits#DEFAULTS} allow, and that
- * sessions which nobody uses end also where nobody writes. All replicas forget by the log alone, so it takes an entry:
- * once for the limits, as soon as all members understand it, and then whenever sessions are idle. Thread-safe.
+ * Enforces {@link SessionLimits#DEFAULTS} on the shards led here, and expires idle sessions even without writes. All
+ * replicas forget by the log alone, so it takes an entry: once for the limits, as soon as all members understand it,
+ * and then whenever sessions are idle. Thread-safe.
  */
 public final class SessionKeeper {
 

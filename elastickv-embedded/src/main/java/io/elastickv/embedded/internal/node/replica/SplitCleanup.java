@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the entries found that splits left to be moved within the storage, from which on the shards move them. There is
- * no hurry, and right after a split the processors have more urgent things to do. All replicas apply a split at the
- * same moment, so how long a node rests depends on its name: then most often some of them are free to serve. Not
+ * Finds, off the event loops, the entries that a split left in a shared bucket, so that the shards can migrate them.
+ * There is no hurry, and right after a split the processors have more urgent things to do. All replicas apply a split
+ * at the same moment, so how long a node rests depends on its name: then most often some of them are free to serve. Not
  * thread-safe.
  */
 public final class SplitCleanup {

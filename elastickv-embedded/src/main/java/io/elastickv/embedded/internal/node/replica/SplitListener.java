@@ -5,8 +5,8 @@ import io.elastickv.embedded.internal.routing.Claim;
 import java.util.List;
 
 /**
- * Told when slots change hands, on every node with a replica of a shard that has to do with it: whoever brings
- * operations to shards must know the new owner before anybody is told that the old one is none.
+ * Notified when slots of a local replica change owner, so that the router knows the new owner before the old one
+ * refuses a call.
  */
 public interface SplitListener {
 

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the splits of this node's shards hand over, until it is a replica of its own, and until that one's state is safe
- * without the parent's log. Thread-safe; the order of things is in ADR 0013.
+ * Holds the state that a split hands over, until the new replica exists and no longer needs its parent's log.
+ * Thread-safe; the order of things is in ADR 0013.
  */
 public final class SplitOffs implements SplitHost, AutoCloseable {
 

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.placement.catalog;
 
-/** Where the catalog is kept: its group. Calls block for a few seconds at most. */
+/** Loads and changes the catalog in its Raft group. Calls block for a few seconds at most. */
 public interface CatalogStore {
 
     /**

@@ -6,10 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be done to the cluster. Each is done again without harm, by this or another node, and blocks for at most
- * about a second; what has begun then goes on and is asked for again. What was not answered may happen at any later
- * time: a broken connection may deliver it minutes later, and the log may hold it for as long. What must not happen any
- * more is {@link #fence fenced off}. Thread-safe.
+ * The changes that the driver can ask of shards and nodes. Each is done again without harm, by this or another node,
+ * and blocks for at most about a second; what has begun then goes on and is asked for again. What was not answered may
+ * happen at any later time: a broken connection may deliver it minutes later, and the log may hold it for as long. What
+ * must not happen any more is {@link #fence fenced off}. Thread-safe.
  */
 public interface Actions {
 

@@ -5,8 +5,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * What a driver remembers of the step that an operation is at, for as long as it leads: whether there is progress, and
- * whether something may still happen that was not answered. Used by one thread at a time.
+ * The driver's volatile state for an operation's current step: its progress, and whether an unanswered request may
+ * still take effect. Used by one thread at a time.
  */
 final class Attempt {
 

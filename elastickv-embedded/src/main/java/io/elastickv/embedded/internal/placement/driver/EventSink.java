@@ -4,7 +4,8 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation;
 
 /**
- * Told what the driver decides. Called on the driver's thread, after the decision is durable; must not block or throw.
+ * Receives the driver's decisions. Called on the driver's thread, after the decision is durable; must not block or
+ * throw.
  */
 public interface EventSink {
 

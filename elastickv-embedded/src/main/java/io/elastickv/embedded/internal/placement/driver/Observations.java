@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.placement.plan.Loads;
 import java.util.Map;
 import java.util.Set;
 
-/** What is seen of the cluster: it may be a moment behind. Thread-safe; nothing blocks. */
+/** The driver's view of the running cluster, which may lag. Thread-safe; nothing blocks. */
 public interface Observations {
 
     /**

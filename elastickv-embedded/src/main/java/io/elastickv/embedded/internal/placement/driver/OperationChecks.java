@@ -15,10 +15,7 @@ import io.elastickv.embedded.internal.placement.plan.ReplicaState;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Whether an operation may begin: what it is about exists, is as it was when the operation was thought of, and is not
- * busy.
- */
+/** Checks that an operation may begin: its subject exists, has not changed since planning, and is not busy. */
 final class OperationChecks {
 
     private final Scene scene;

@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deals with groups that are there and that the catalog does not know: one that owns nothing is the rest of a merge, as
- * of a node that was away when it was deleted, and goes. Of others nothing is certain, so they are left alone.
+ * Handles groups that the catalog does not know: one without slots is left over from a merge, and is deleted. Of others
+ * nothing is certain, so they are left alone.
  */
 final class OrphanGroups {
 

@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 
-/** What is done by writing it into the catalog, which every node follows: relief of keys, release of nodes. */
+/** The operations that only write to the catalog: relief of keys, release of nodes. */
 final class RecordSteps implements Steps {
 
     @Override

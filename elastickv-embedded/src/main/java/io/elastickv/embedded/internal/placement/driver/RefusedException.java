@@ -1,8 +1,6 @@
 package io.elastickv.embedded.internal.placement.driver;
 
-/**
- * What was asked for cannot be done as things are; the message says why, and what to do instead. Nothing has changed.
- */
+/** A request cannot be carried out; the message says why, and what to do instead. Nothing has changed. */
 public final class RefusedException extends Exception {
 
     private static final long serialVersionUID = 1;

@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 
-/** What the leader of the catalog is asked to do to the placement. */
+/** A request to the catalog's leader. */
 public sealed interface Request {
 
     /**

@@ -16,9 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the planner is shown: the catalog with what is seen; one view of the shards, and one of the catalog's own group.
- */
+/** Builds the planner's input from catalog and observations: one view of the shards, one of the catalog's own group. */
 final class Views {
 
     private final Scene scene;

@@ -15,9 +15,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all nodes say of their loads, put together. Kept where the driver is; a new one knows everything again as soon
- * as each node has reported once, but for how long shards have been cold. Whatever a silent node said last counts until
- * it is forgotten. Thread-safe. It reads no clock.
+ * The latest load reports of all nodes. Kept where the driver is; a new one knows everything again as soon as each node
+ * has reported once, but for how long shards have been cold. Whatever a silent node said last counts until it is
+ * forgotten. Thread-safe. It reads no clock.
  */
 public final class LoadTable {
 

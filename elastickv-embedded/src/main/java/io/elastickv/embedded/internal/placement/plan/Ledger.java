@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.placement.plan;
 
 import org.jspecify.annotations.Nullable;
 
-/** What the operations under way and those planned so far take of the {@link PlanSettings.Budgets}. */
+/** Counts running and planned operations against the {@link PlanSettings.Budgets}. */
 final class Ledger {
 
     private final PlanSettings.Budgets budgets;

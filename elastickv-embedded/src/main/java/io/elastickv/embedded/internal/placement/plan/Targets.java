@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.placement.plan;
 
 import org.jspecify.annotations.Nullable;
 
-/** Which node gets a replica that has to go somewhere: first by zone, then the one with the least to do. */
+/** Chooses the node for a replica: by zone first, then by the least load. */
 final class Targets {
 
     private final Round round;

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** What the parts of a core share. Each field has one part that changes it, but for {@link #workPending}. */
+/** The state shared by the parts of a core. Each field has one part that changes it, but for {@link #workPending}. */
 final class CoreState {
 
     final RaftConfig config;

@@ -5,9 +5,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the records of one group add up to. The same rules judge a batch before it is written and a log that is read
- * back: term and vote only go forward, entries leave no gap, replace only what is above the commit index, and their
- * terms never fall; a base never goes back behind what is committed.
+ * The state of one group, as its log records give it. The same rules judge a batch before it is written and a log that
+ * is read back: term and vote only go forward, entries leave no gap, replace only what is above the commit index, and
+ * their terms never fall; a base never goes back behind what is committed.
  *
  * <p>A log whose oldest segments are freed is read from the middle. Until a record says where the group stands, it is
  * <em>adrift</em>: what is not known of it was in the freed segments, and so is at or below the base it will have in

@@ -7,9 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the log does when the heap is full: it waits for memory and goes on where it was. The application and the log
- * share the heap, so that any of their requests may have filled it, and most often a moment later there is room again.
- * For one thread.
+ * Lets the log wait out a full heap and then resume. The application and the log share the heap, so that any of their
+ * requests may have filled it, and most often a moment later there is room again. For one thread.
  */
 final class HeapShortage {
 

@@ -10,11 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees to it that whatever waits is written, by one thread at a time: see {@link WriterRole}. Either by its own thread,
- * which takes all batches that wait, writes them as one frame and syncs once; while it syncs, the next ones gather, so
- * groups grow with the load by themselves. Or, where that is quick, by the event loop that has submitted them: a lone
- * write then needs no other thread, and being handed from thread to thread is most of what it would cost. Nobody ever
- * spins (on few cores the threads one would wait for need the core).
+ * Writes pending batches, by one thread at a time: see {@link WriterRole}. Either by its own thread, which takes all
+ * batches that wait, writes them as one frame and syncs once; while it syncs, the next ones gather, so groups grow with
+ * the load by themselves. Or, where that is quick, by the event loop that has submitted them: a lone write then needs
+ * no other thread, and being handed from thread to thread is most of what it would cost. Nobody ever spins (on few
+ * cores the threads one would wait for need the core).
  */
 final class LogWriter implements Runnable {
 

@@ -3,9 +3,8 @@ package io.elastickv.embedded.internal.raft.log;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long the disk takes of late to write and sync a frame, and so whether an event loop may wait for it. The writer
- * thread measures, too: that a slow disk is quick again is found out without holding up a loop. Of who has the
- * {@link WriterRole}.
+ * Tracks recent sync latency, to decide whether an event loop may sync by itself. The writer thread measures, too: that
+ * a slow disk is quick again is found out without holding up a loop. Of who has the {@link WriterRole}.
  */
 final class SyncPace {
 
