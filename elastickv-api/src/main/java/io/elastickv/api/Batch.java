@@ -13,10 +13,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Batch {
 
-    /** One step of a batch. */
-    public sealed interface Step {
-
+    /**
+     * One step of a batch. Not sealed, as later versions add kinds; only those that the builder makes are in a batch.
+     */
+    public interface Action {
         /** The key concerned. */
+        Bytes key();
+    }
+
+    /** The kinds of steps that the first release has. There will be no more, so a switch over them stays exhaustive. */
+    public sealed interface Step extends Action {
+        @Override
         Bytes key();
     }
 
@@ -59,7 +66,7 @@ public final class Batch {
      * @param delta what to add
      * @param expiryOfNew the expiry that the key gets if it does not exist
      */
-    public record Increment(Bytes key, long delta, Expiry expiryOfNew) implements Step {}
+    public record Increment(Bytes key, long delta, Expiry expiryOfNew) implements Action {}
 
     /**
      * A condition of the whole batch.
@@ -70,9 +77,9 @@ public final class Batch {
     public record Requirement(Bytes key, Condition condition) {}
 
     private final List<Requirement> requirements;
-    private final List<Step> steps;
+    private final List<Action> steps;
 
-    private Batch(List<Requirement> requirements, List<Step> steps) {
+    private Batch(List<Requirement> requirements, List<Action> steps) {
         this.requirements = List.copyOf(requirements);
         this.steps = List.copyOf(steps);
     }
@@ -88,8 +95,20 @@ public final class Batch {
     }
 
     /** The steps, in the order given. */
-    public List<Step> steps() {
+    public List<Action> actions() {
         return steps;
+    }
+
+    /**
+     * As {@link #actions}, for code that knows only the kinds of {@link Step}.
+     *
+     * @throws UnsupportedOperationException if the batch has another kind, such as an {@link Increment}
+     */
+    public List<Step> steps() {
+        if (!steps.stream().allMatch(Step.class::isInstance)) {
+            throw new UnsupportedOperationException("this batch has a newer kind of step: use actions()");
+        }
+        return steps.stream().map(Step.class::cast).toList();
     }
 
     @Override
@@ -111,7 +130,7 @@ public final class Batch {
     public static final class Builder {
 
         private final List<Requirement> requirements = new ArrayList<>();
-        private final List<Step> steps = new ArrayList<>();
+        private final List<Action> steps = new ArrayList<>();
 
         private Builder() {}
 

@@ -246,4 +246,14 @@ class ValueTypesTest {
         assertThat(node.opsPerSecond()).isEqualTo(15);
         assertThat(shard.opsPerSecond()).isEqualTo(15);
     }
+
+    /** japicmp does not look at what a sealed type permits. */
+    @Test
+    void aSwitchOverTheReleasedKindsOfStepsStaysExhaustive() {
+        assertThat(Batch.Step.class.getPermittedSubclasses())
+                .containsExactlyInAnyOrder(Batch.Get.class, Batch.Put.class, Batch.Delete.class, Batch.Expire.class);
+        Batch newer = Batch.builder().increment(Bytes.utf8("n"), 1).build();
+        assertThat(newer.actions()).singleElement().isInstanceOf(Batch.Increment.class);
+        assertThatThrownBy(newer::steps).hasMessageContaining("actions()");
+    }
 }

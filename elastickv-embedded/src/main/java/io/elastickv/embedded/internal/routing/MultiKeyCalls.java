@@ -216,7 +216,7 @@ final class MultiKeyCalls {
             requirements.add(new Command.Requirement(key, ApiMapping.toCommand(requirement.condition())));
             bytes += key.length + ApiMapping.bytesOf(requirement.condition());
         }
-        for (Batch.Step step : batch.steps()) {
+        for (Batch.Action step : batch.actions()) {
             byte[] key = ApiMapping.checkKey(step.key());
             keys.add(key);
             bytes += key.length;

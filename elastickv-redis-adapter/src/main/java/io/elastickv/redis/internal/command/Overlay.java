@@ -346,9 +346,9 @@ final class Overlay {
     BatchResult execute(Batch batch) {
         look(batch.requirements().stream().map(Batch.Requirement::key).toList(), false);
         look(
-                batch.steps().stream()
+                batch.actions().stream()
                         .filter(Batch.Get.class::isInstance)
-                        .map(Batch.Step::key)
+                        .map(Batch.Action::key)
                         .toList(),
                 true);
         for (Batch.Requirement requirement : batch.requirements()) {
@@ -358,13 +358,13 @@ final class Overlay {
             }
         }
         List<WriteResult> results = new ArrayList<>();
-        for (Batch.Step step : batch.steps()) {
+        for (Batch.Action step : batch.actions()) {
             results.add(run(step));
         }
         return new BatchResult(true, results);
     }
 
-    private WriteResult run(Batch.Step step) {
+    private WriteResult run(Batch.Action step) {
         if (step instanceof Batch.Put put) {
             return put(put.key(), put.value(), put.options());
         }

@@ -178,7 +178,7 @@ public final class Transaction implements Handler {
     private static CompletableFuture<Optional<Reply>> apply(
             AsyncKeyValueStore store, Snapshot snapshot, Overlay overlay, Reply reply) {
         Batch batch = overlay.batch();
-        return batch.steps().isEmpty()
+        return batch.actions().isEmpty()
                         && (snapshot.isOfOneMoment() || batch.requirements().isEmpty())
                 ? CompletableFuture.completedFuture(Optional.of(reply))
                 : store.execute(batch).thenApply(result -> result.applied() ? Optional.of(reply) : Optional.empty());
