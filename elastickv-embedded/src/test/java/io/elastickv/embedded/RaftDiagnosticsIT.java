@@ -10,6 +10,7 @@ import io.elastickv.api.ElastickvNode;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -78,9 +79,10 @@ class RaftDiagnosticsIT {
     }
 
     @Test
-    void probeIsAnswered() throws Exception {
+    void probeIsAnsweredThoughAnotherClientIsSilent() throws Exception {
         int port = FreePorts.choose();
-        try (ElastickvNode node = builder().probePort(port).start()) {
+        try (ElastickvNode node = builder().probePort(port).start();
+                Socket silent = new Socket(InetAddress.getLoopbackAddress(), port)) {
             node.awaitReady(PATIENCE);
             List<String> answers = new CopyOnWriteArrayList<>();
             InetAddress loopback = InetAddress.getLoopbackAddress();

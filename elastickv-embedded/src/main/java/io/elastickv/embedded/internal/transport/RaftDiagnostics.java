@@ -1,7 +1,10 @@
 package io.elastickv.embedded.internal.transport;
 
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,6 +27,7 @@ public final class RaftDiagnostics implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftDiagnostics.class);
     private static final String REQUEST = "jmx=RAFT";
+    private static final int REQUEST_MILLIS = 500;
 
     private record Shown(ObjectName name, RaftMBean bean) {}
 
@@ -93,7 +97,7 @@ public final class RaftDiagnostics implements AutoCloseable {
     public synchronized void answerProbe(int port) {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         DiagnosticsHandler handler = new DiagnosticsHandler(
-                LogFactory.getLog(DiagnosticsHandler.class), new DefaultSocketFactory(), new TransportThreads(node));
+                LogFactory.getLog(DiagnosticsHandler.class), new ImpatientSockets(), new TransportThreads(node));
         handler.enableUdp(false)
                 .enableTcp(true)
                 .setBindAddress(loopback)
@@ -105,6 +109,21 @@ public final class RaftDiagnostics implements AutoCloseable {
         } catch (Exception e) {
             throw new IllegalStateException(
                     "probePort = " + port + ": cannot be used (" + e.getMessage() + "); choose another", e);
+        }
+    }
+
+    /** One thread serves all requests, and would wait for a silent client for ever. */
+    private static final class ImpatientSockets extends DefaultSocketFactory {
+        @Override
+        public ServerSocket createServerSocket(String service) throws IOException {
+            return new ServerSocket() {
+                @Override
+                public Socket accept() throws IOException {
+                    Socket client = super.accept();
+                    client.setSoTimeout(REQUEST_MILLIS);
+                    return client;
+                }
+            };
         }
     }
 

@@ -43,8 +43,13 @@ public final class EventDispatcher {
         });
     }
 
-    public void fire(ClusterEvent event) {
-        enqueue(listener -> listener.onEvent(event));
+    /** No event of another thread comes between these. */
+    public void fire(ClusterEvent... events) {
+        enqueue(listener -> {
+            for (ClusterEvent event : events) {
+                listener.onEvent(event);
+            }
+        });
     }
 
     private void enqueue(Consumer<ClusterListener> event) {

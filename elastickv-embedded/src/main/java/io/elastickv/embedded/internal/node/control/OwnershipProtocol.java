@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.nio.ByteBuffer;
@@ -140,10 +141,14 @@ public final class OwnershipProtocol {
 
         /** Decodes; an IllegalArgumentException says that it is malformed. */
         static Absorb decode(ByteBuffer bytes) {
-            return ByteReader.decode(
+            Absorb absorb = ByteReader.decode(
                     "slots to absorb",
                     bytes,
                     in -> new Absorb(in.getInt(), in.getInt(), in.getLong(), in.getShort(), in.getShort(), text(in)));
+            if (absorb.leader.isEmpty()) {
+                throw new MalformedMessageException("slots to absorb: no leader is named");
+            }
+            return absorb;
         }
     }
 

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maps each member to its data directory: the original one, or its replacement after a loss. Whoever hears of that
- * keeps it, durably before it tells others, so that the lost directory is recognised should it turn up again: what it
- * holds is out of date, and two directories must not take turns.
+ * Maps each member to its data directory: the original one, or its replacement after a loss. Whoever hears of a
+ * replacement keeps it, durably before it tells others, so that the lost directory is recognised should it turn up
+ * again: what it holds is out of date, and two directories must not take turns.
  *
  * <p>Changing methods block for a write to the disk; they are called on the node's control thread. Thread-safe.
  */

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a node into a cluster: forms one with the seeds, joins an existing one, or rejoins after removal. Also the
- * answers to others that do. Thread-safe.
+ * Brings a node into a cluster: forms one with the seeds, joins an existing one, or rejoins after removal. Also answers
+ * other nodes that do so. Thread-safe.
  */
 public final class ClusterEntry {
 

@@ -119,15 +119,18 @@ public final class LeaderTracker implements GroupListener {
 
     /** Tells the application's listeners what a route has learned. */
     public void announce(int shard, long term, @Nullable String leader) {
-        tell(shard, new ClusterEvent.LeaderChanged(shard, term, Optional.ofNullable(leader)));
+
         ShardInfo.State state = leader == null ? ShardInfo.State.NO_LEADER : ShardInfo.State.SERVING;
-        tell(shard, new ClusterEvent.ShardStateChanged(shard, state));
+        tell(
+                shard,
+                new ClusterEvent.LeaderChanged(shard, term, Optional.ofNullable(leader)),
+                new ClusterEvent.ShardStateChanged(shard, state));
     }
 
     /** The catalog is no shard, and nothing that applications wait for. */
-    private void tell(int group, ClusterEvent event) {
+    private void tell(int group, ClusterEvent... news) {
         if (group != Catalog.GROUP) {
-            events.fire(event);
+            events.fire(news);
         }
     }
 }

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.placement.load;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.placement.plan.Loads;
 import io.elastickv.embedded.internal.placement.plan.PlanSettings;
 import io.elastickv.embedded.internal.placement.plan.ShardLoad;
@@ -188,14 +189,14 @@ public final class LoadTable {
     /** All reports as bytes, for {@link #decode} on another node. */
     public synchronized byte[] encode(long nowMillis) {
         forgetSilent(nowMillis);
-        return ByteWriter.encode(out -> {
-            out.putByte(VERSION);
-            out.putVarint(byNode.size());
-            for (Heard heard : byNode.values()) {
-                out.putVarint(Math.max(0, nowMillis - heard.atMillis));
-                out.putBytes(LoadReportCodec.encode(heard.report));
-            }
-        });
+        List<Writable> reports = new ArrayList<>();
+        for (Heard heard : byNode.values()) {
+            byte[] report = LoadReportCodec.encode(heard.report);
+            reports.add(out ->
+                    out.putVarint(Math.max(0, nowMillis - heard.atMillis)).putBytes(report));
+        }
+        return ByteWriter.encode(
+                out -> out.putByte(VERSION).putVarint(reports.size()).putEach(reports, out::put));
     }
 
     /**

@@ -283,7 +283,7 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return "key " + key + " of " + GroupName.of(shard) + " is relieved";
+            return "a key in slot " + slot + " of " + GroupName.of(shard) + " is relieved";
         }
 
         @Override
@@ -301,7 +301,7 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return "key " + key + " of " + GroupName.of(shard) + " is relieved no more";
+            return "a key in slot " + slot + " of " + GroupName.of(shard) + " is relieved no more";
         }
 
         @Override
