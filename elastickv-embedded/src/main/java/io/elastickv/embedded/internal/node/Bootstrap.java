@@ -90,7 +90,9 @@ final class Bootstrap {
                 formed.clusterIdText(),
                 formed.members().stream().map(Member::name).toList(),
                 known.shards().size(),
-                config.storageless() ? "no data here" : "data in " + config.dataDirectory());
+                config.storageless()
+                        ? "no data here"
+                        : "data in " + config.storage().dataDirectory());
     }
 
     /** Returns the catalog as far as it is known before others are heard. */

@@ -114,11 +114,15 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
 
         this.channel = new ClusterChannel(ClusterEntry.channel(config, directory), this);
         this.router = new Router(
-                config.name(), channel.rpc(), channel::isConnected, config.maxOperations(), config.maxOperationBytes());
+                config.name(),
+                channel.rpc(),
+                channel::isConnected,
+                config.calls().maxOperations(),
+                config.calls().maxOperationBytes());
         // Whoever hears that this node's catalog is old answers with what it knows.
         Throttle asksOthers = new Throttle(this::tellStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
-        this.store = new Store(router, callbacks.completing(), config.requestTimeout());
+        this.store = new Store(router, callbacks.completing(), config.calls().requestTimeout());
         this.events = new EventDispatcher(callbacks.executor());
         // What the placement measures must not depend on somebody who sets the machine's clock.
         SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);
@@ -146,7 +150,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 membership::clusterId,
                 store.async(),
                 groups::exportable,
-                config.dataDirectory(),
+                config.storage().dataDirectory(),
                 config.wallMillis()));
         this.control = new ControlProtocol(
                 config.name(),
@@ -231,8 +235,8 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
 
     private void begin() {
         loops.start();
-        if (storage != null && config.probePort() != 0) {
-            storage.diagnostics().answerProbe(config.probePort());
+        if (storage != null && config.network().probePort() != 0) {
+            storage.diagnostics().answerProbe(config.network().probePort());
         }
         enterCluster();
         threads.every(STATUS_MILLIS, this::tellStatus);

@@ -20,13 +20,14 @@ final class IgnoredSettings {
      */
     static List<String> of(NodeConfig config, int shards, int replicationFactor) {
         List<String> ignored = new ArrayList<>();
-        if (config.shards() != shards && config.shards() != NodeConfig.DEFAULT_SHARDS) {
-            ignored.add("shards = " + config.shards() + " has no effect: the cluster was formed with " + shards
-                    + ", and splits and merges them as its load asks for");
+        if (config.placement().shards() != shards && config.placement().shards() != NodeConfig.DEFAULT_SHARDS) {
+            ignored.add("shards = " + config.placement().shards() + " has no effect: the cluster was formed with "
+                    + shards + ", and splits and merges them as its load asks for");
         }
-        if (config.replicationFactor() != replicationFactor
-                && config.replicationFactor() != NodeConfig.DEFAULT_REPLICATION_FACTOR) {
-            ignored.add("replicationFactor = " + config.replicationFactor() + " has no effect: the cluster keeps "
+        if (config.placement().replicationFactor() != replicationFactor
+                && config.placement().replicationFactor() != NodeConfig.DEFAULT_REPLICATION_FACTOR) {
+            ignored.add("replicationFactor = " + config.placement().replicationFactor()
+                    + " has no effect: the cluster keeps "
                     + replicationFactor + " replicas of each shard; change that with"
                     + " ClusterAdmin.setReplicationFactor");
         }

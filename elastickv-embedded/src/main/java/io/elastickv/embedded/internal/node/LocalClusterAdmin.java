@@ -47,7 +47,7 @@ final class LocalClusterAdmin implements ClusterAdmin {
                     InvalidRequestException.Reason.INVALID_ARGUMENT,
                     "shard " + shardId + " has no replica on node " + target + ", but on " + route.replicas());
         }
-        if (config.driving().on()) {
+        if (config.placement().driving().on()) {
             // So that it stays there: the node becomes the preferred leader.
             placement.transfer(shardId, target, timeout);
             return;

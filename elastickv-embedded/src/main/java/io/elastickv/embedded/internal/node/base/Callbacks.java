@@ -18,7 +18,7 @@ public final class Callbacks {
     private final CallbackBatcher completing;
 
     public Callbacks(NodeConfig config, NodeThreads threads) {
-        Executor given = config.callbackExecutor();
+        Executor given = config.calls().callbackExecutor();
         this.chosen = given == null ? null : new CallbackExecutor(config.name(), given, threads.callbacks());
         this.executor = chosen == null ? threads.callbacks() : chosen;
         this.completing = new CallbackBatcher(executor);

@@ -22,63 +22,95 @@ import org.jspecify.annotations.Nullable;
  * What a node is started with: the builder's fields, checked.
  *
  * @param name the node's name
- * @param address where other nodes reach it
- * @param seeds the initial members, or where to find the cluster; empty for a cluster of one
- * @param join addresses of members of the cluster that the node joins, if it is no initial member
- * @param zone what fails together with it; empty if nothing is said about that
- * @param dataDirectory where it keeps its data; null if it is storage-less
- * @param shards how many shards a cluster formed by this node has
- * @param replicationFactor how many replicas each shard has
- * @param durability what an acknowledgement waits for
- * @param storage where values are kept in memory
- * @param requestTimeout how long an operation may last
- * @param electionTimeout after how long without a leader an election starts
- * @param leaseReads whether leaders read under leases
- * @param eventLoops how many event loops
- * @param maxOperations how many operations of this node's callers may be under way
- * @param maxOperationBytes how many bytes they may hold
- * @param callbackExecutor completes futures and calls listeners; null for one of the node's own
- * @param acceptMemoryLoss whether to go on although acknowledged writes may be lost with the machine's memory
- * @param segmentBytes the size of the log's files
- * @param checkpoints when checkpoints are made
- * @param snapshotBytesPerSecond how much it reads of its checkpoints for other nodes
- * @param graceMillis after how long of silence a node's replicas are replaced, in milliseconds
- * @param spreading when load is spread over the nodes
- * @param driving how the node drives the placement when it leads the catalog
- * @param scaling who adds and removes nodes, and when; null if nobody does
- * @param probePort where JGroups' probe is answered; 0 for nowhere
- * @param linkFilter what may pass the network: for tests
  * @param wallMillis the wall clock
  */
 public record NodeConfig(
         String name,
-        PeerAddress address,
-        List<PeerAddress> seeds,
-        List<PeerAddress> join,
-        String zone,
-        @Nullable Path dataDirectory,
-        int shards,
-        int replicationFactor,
-        Durability durability,
-        StorageEngine storage,
-        Duration requestTimeout,
-        Duration electionTimeout,
-        boolean leaseReads,
-        int eventLoops,
-        int maxOperations,
-        long maxOperationBytes,
-        @Nullable Executor callbackExecutor,
-        boolean acceptMemoryLoss,
-        long segmentBytes,
-        CheckpointPolicy checkpoints,
-        long snapshotBytesPerSecond,
-        long graceMillis,
-        LoadSpreading spreading,
-        Driving driving,
-        @Nullable Scaling scaling,
-        int probePort,
-        LinkFilter linkFilter,
+        Network network,
+        Storage storage,
+        Consensus consensus,
+        Calls calls,
+        Placement placement,
         LongSupplier wallMillis) {
+
+    /**
+     * How the node reaches others and is reached.
+     *
+     * @param address where other nodes reach it
+     * @param seeds the initial members, or where to find the cluster; empty for a cluster of one
+     * @param join addresses of members of the cluster that the node joins, if it is no initial member
+     * @param probePort where JGroups' probe is answered; 0 for nowhere
+     * @param linkFilter what may pass the network: for tests
+     */
+    public record Network(
+            PeerAddress address,
+            List<PeerAddress> seeds,
+            List<PeerAddress> join,
+            int probePort,
+            LinkFilter linkFilter) {}
+
+    /**
+     * How it keeps its data.
+     *
+     * @param dataDirectory where it keeps its data; null if it is storage-less
+     * @param durability what an acknowledgement waits for
+     * @param engine where values are kept in memory
+     * @param acceptMemoryLoss whether to go on although acknowledged writes may be lost with the machine's memory
+     * @param segmentBytes the size of the log's files
+     * @param checkpoints when checkpoints are made
+     * @param snapshotBytesPerSecond how much it reads of its checkpoints for other nodes
+     */
+    public record Storage(
+            @Nullable Path dataDirectory,
+            Durability durability,
+            StorageEngine engine,
+            boolean acceptMemoryLoss,
+            long segmentBytes,
+            CheckpointPolicy checkpoints,
+            long snapshotBytesPerSecond) {}
+
+    /**
+     * How its Raft groups run.
+     *
+     * @param electionTimeout after how long without a leader an election starts
+     * @param leaseReads whether leaders read under leases
+     * @param eventLoops how many event loops
+     */
+    public record Consensus(Duration electionTimeout, boolean leaseReads, int eventLoops) {}
+
+    /**
+     * How the application's calls are served.
+     *
+     * @param requestTimeout how long an operation may last
+     * @param maxOperations how many operations of this node's callers may be under way
+     * @param maxOperationBytes how many bytes they may hold
+     * @param callbackExecutor completes futures and calls listeners; null for one of the node's own
+     */
+    public record Calls(
+            Duration requestTimeout,
+            int maxOperations,
+            long maxOperationBytes,
+            @Nullable Executor callbackExecutor) {}
+
+    /**
+     * Where replicas go, and who decides that.
+     *
+     * @param zone what fails together with it; empty if nothing is said about that
+     * @param shards how many shards a cluster formed by this node has
+     * @param replicationFactor how many replicas each shard has
+     * @param graceMillis after how long of silence a node's replicas are replaced, in milliseconds
+     * @param spreading when load is spread over the nodes
+     * @param driving how the node drives the placement when it leads the catalog
+     * @param scaling who adds and removes nodes, and when; null if nobody does
+     */
+    public record Placement(
+            String zone,
+            int shards,
+            int replicationFactor,
+            long graceMillis,
+            LoadSpreading spreading,
+            Driving driving,
+            @Nullable Scaling scaling) {}
 
     /** How many shards a cluster is formed with if nothing is said about that. */
     public static final int DEFAULT_SHARDS = 8;
@@ -108,12 +140,14 @@ public record NodeConfig(
         public static final Driving OFF = new Driving(false, DriverSettings.DEFAULT, UnaryOperator.identity());
     }
 
-    /** What the driver goes by: as {@link #driving} says, with the node's grace period and rule for spreading load. */
+    /** What the driver goes by: as {@link Driving} says, with the node's grace period and rule for spreading load. */
     public DriverSettings driverSettings() {
-        PlanSettings planning = driving.settings().planning().withGraceMillis(graceMillis);
-        return driving.settings()
+        PlanSettings planning = placement.driving.settings().planning().withGraceMillis(placement.graceMillis);
+        return placement
+                .driving
+                .settings()
                 .with(
-                        switch (spreading) {
+                        switch (placement.spreading) {
                             case WHEN_SATURATED -> planning;
                             case WHEN_UNEVEN -> planning.with(planning.balance().whateverIsInUse());
                         });
@@ -121,11 +155,11 @@ public record NodeConfig(
 
     /** Whether the node keeps no data. */
     public boolean storageless() {
-        return dataDirectory == null;
+        return storage.dataDirectory == null;
     }
 
-    /** {@link #storage} as the storage calls it. */
+    /** The engine as the storage calls it. */
     public io.elastickv.embedded.internal.storage.engine.StorageEngine engine() {
-        return io.elastickv.embedded.internal.storage.engine.StorageEngine.valueOf(storage.name());
+        return io.elastickv.embedded.internal.storage.engine.StorageEngine.valueOf(storage.engine.name());
     }
 }

@@ -29,7 +29,7 @@ public final class NodeLoops implements AutoCloseable {
             LongSupplier wallMillis,
             ClusterChannel channel,
             CallbackBatcher callbacks) {
-        for (int i = 0; i < config.eventLoops(); i++) {
+        for (int i = 0; i < config.consensus().eventLoops(); i++) {
             WireLoop wires = channel.addLoop();
             EventLoop loop = new EventLoop(
                     "elastickv-" + config.name() + "-loop-" + i,

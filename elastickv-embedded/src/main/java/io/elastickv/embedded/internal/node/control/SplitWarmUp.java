@@ -50,7 +50,7 @@ public final class SplitWarmUp {
 
     /** Has it done unless that was done before with the same kind of storage. Takes up to a second of one processor. */
     public static void soon(NodeConfig config, Executor births) {
-        if (!DONE.add(config.storage())) {
+        if (!DONE.add(config.storage().engine())) {
             return;
         }
         try {

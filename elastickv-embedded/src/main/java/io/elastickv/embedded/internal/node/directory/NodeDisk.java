@@ -32,7 +32,7 @@ public record NodeDisk(
      * @throws IllegalStateException if the directory can't be used, is damaged, or is that of another node or cluster
      */
     public static NodeDisk open(NodeConfig config) {
-        if (config.dataDirectory() == null) {
+        if (config.storage().dataDirectory() == null) {
             return new NodeDisk(null, null);
         }
         try {
@@ -40,9 +40,13 @@ public record NodeDisk(
         } catch (StorageException e) {
             throw new IllegalStateException(e.getMessage(), e);
         }
-        NodeDirectory directory = NodeDirectory.open(config.dataDirectory(), config.name());
+        NodeDirectory directory = NodeDirectory.open(config.storage().dataDirectory(), config.name());
         try {
-            LeaseMark.settle(directory.path(), directory.files(), config.leaseReads(), LeaseMark.LONGEST_LEASE_NANOS);
+            LeaseMark.settle(
+                    directory.path(),
+                    directory.files(),
+                    config.consensus().leaseReads(),
+                    LeaseMark.LONGEST_LEASE_NANOS);
             ClusterLayout layout = directory.layout();
             if (layout != null) {
                 checkAddress(config, layout);
@@ -52,9 +56,9 @@ public record NodeDisk(
                     directory,
                     NodeLog.open(NodeLogOptions.of(directory.wal(), config.name())
                             .withFiles(directory.files())
-                            .withDurability(
-                                    Durability.valueOf(config.durability().name()))
-                            .withSegmentBytes(config.segmentBytes())));
+                            .withDurability(Durability.valueOf(
+                                    config.storage().durability().name()))
+                            .withSegmentBytes(config.storage().segmentBytes())));
         } catch (LogException e) {
             closeQuietly(directory);
             // Callers are promised one kind of exception for all that is wrong with the directory.
@@ -68,9 +72,9 @@ public record NodeDisk(
     private static void checkAddress(NodeConfig config, ClusterLayout layout) {
         Member self = layout.member(config.name()).orElseThrow();
         boolean alone = layout.members().size() == 1;
-        if (!alone && !self.isAt(config.address())) {
-            throw new IllegalStateException("address = " + config.address() + ": the cluster knows node " + self.name()
-                    + " at " + self.address() + ", and the address of a member cannot be changed yet");
+        if (!alone && !self.isAt(config.network().address())) {
+            throw new IllegalStateException("address = " + config.network().address() + ": the cluster knows node "
+                    + self.name() + " at " + self.address() + ", and the address of a member cannot be changed yet");
         }
     }
 
@@ -79,16 +83,17 @@ public record NodeDisk(
         boolean wasAlone = layout.initialMembers().size() == 1
                 && layout.members().size() == 1
                 && layout.members().get(0).since() == 0;
-        List<PeerAddress> others = new ArrayList<>(config.join());
-        others.addAll(config.seeds());
-        others.removeIf(config.address()::isSameAs);
+        List<PeerAddress> others = new ArrayList<>(config.network().join());
+        others.addAll(config.network().seeds());
+        others.removeIf(config.network().address()::isSameAs);
         if (wasAlone && !others.isEmpty()) {
-            throw new IllegalStateException("dataDirectory = " + config.dataDirectory()
-                    + ": it has the data of a cluster that this node is alone in, but the node is to be in one with "
-                    + others
-                    + ". To keep the data, start this node without seeds and without join, and the others with join("
-                    + config.address()
-                    + "). To leave it behind, give this node an empty directory");
+            throw new IllegalStateException(
+                    "dataDirectory = " + config.storage().dataDirectory()
+                            + ": it has the data of a cluster that this node is alone in, but the node is to be in one with "
+                            + others
+                            + ". To keep the data, start this node without seeds and without join, and the others with join("
+                            + config.network().address()
+                            + "). To leave it behind, give this node an empty directory");
         }
     }
 

@@ -70,9 +70,9 @@ public final class ClusterEntry {
                 directory == null ? "" : directory.nodeId(),
                 config.storageless(),
                 channel.localAddress(),
-                config.shards(),
-                config.replicationFactor(),
-                Formation.ordered(config.seeds()),
+                config.placement().shards(),
+                config.placement().replicationFactor(),
+                Formation.ordered(config.network().seeds()),
                 layout);
     }
 
@@ -91,7 +91,9 @@ public final class ClusterEntry {
                 "node {} listens at {}{}",
                 config.name(),
                 channel.localAddress(),
-                config.storageless() ? ", without storage" : ", data in " + config.dataDirectory());
+                config.storageless()
+                        ? ", without storage"
+                        : ", data in " + config.storage().dataDirectory());
     }
 
     /**
@@ -100,13 +102,13 @@ public final class ClusterEntry {
      * {@code entered} and {@code refused} are called on the control thread.
      */
     public void enter(Consumer<ClusterLayout> entered, Consumer<String> refused) {
-        if (!config.join().isEmpty()) {
+        if (!config.network().join().isEmpty()) {
             greeting.joins();
-            join(config.join(), entered, refused);
-        } else if (config.seeds().isEmpty() && directory != null) {
+            join(config.network().join(), entered, refused);
+        } else if (config.network().seeds().isEmpty() && directory != null) {
             found(entered, refused);
         } else {
-            form(config.seeds(), entered, refused);
+            form(config.network().seeds(), entered, refused);
         }
     }
 
@@ -176,7 +178,7 @@ public final class ClusterEntry {
                         config.name(),
                         Objects.requireNonNull(directory).nodeId(),
                         channel.localAddress(),
-                        config.zone()),
+                        config.placement().zone()),
                 members,
                 channel.rpc()::call,
                 layout -> threads.control(() -> joined.accept(layout)),
@@ -207,10 +209,11 @@ public final class ClusterEntry {
      */
     public static ChannelConfig channel(NodeConfig config, @Nullable NodeDirectory directory) {
         long incarnation = directory == null ? System.currentTimeMillis() : directory.incarnation();
-        return ChannelConfig.builder("elastickv", config.name(), config.address(), incarnation)
+        return ChannelConfig.builder(
+                        "elastickv", config.name(), config.network().address(), incarnation)
                 .seeds(contacts(config, directory == null ? null : directory.layout()))
                 .storageless(config.storageless())
-                .linkFilter(config.linkFilter())
+                .linkFilter(config.network().linkFilter())
                 .maxOutboxBytesPerPeer(MemoryLimits.HERE.outboxBytes())
                 .build();
     }
@@ -220,7 +223,9 @@ public final class ClusterEntry {
         if (known != null) {
             return addresses(known);
         }
-        return config.join().isEmpty() ? config.seeds() : config.join();
+        return config.network().join().isEmpty()
+                ? config.network().seeds()
+                : config.network().join();
     }
 
     private static List<PeerAddress> addresses(ClusterLayout layout) {

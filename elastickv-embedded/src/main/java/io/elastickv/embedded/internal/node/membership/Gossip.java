@@ -108,7 +108,7 @@ public final class Gossip {
                 channel.localAddress().toString(),
                 nodeId,
                 config.storageless(),
-                config.zone(),
+                config.placement().zone(),
                 catalog.state().revision(),
                 new TreeMap<>(attributes),
                 successions(),

@@ -98,7 +98,7 @@ public final class Membership implements Greeting.Members {
                 identities,
                 peers,
                 rpc::call,
-                config.electionTimeout().toNanos() / 2);
+                config.consensus().electionTimeout().toNanos() / 2);
         this.gone = new GoneShards(self, shard -> replicas != null && replicas.isGoneForGood(shard), rpc::call);
         this.survivors = new Survivors(self, shards, members, replicas);
         rpc.register(

@@ -120,7 +120,7 @@ public final class OtherClusters {
                         new PeerAddress(self.address().host(), 0),
                         System.currentTimeMillis())
                 .storageless(true)
-                .linkFilter(config.linkFilter())
+                .linkFilter(config.network().linkFilter())
                 .build();
         try (ClusterChannel channel = new ClusterChannel(guest, new Deaf())) {
             channel.start();

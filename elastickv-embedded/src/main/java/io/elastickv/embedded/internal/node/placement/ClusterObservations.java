@@ -36,9 +36,9 @@ final class ClusterObservations implements Observations {
 
     ClusterObservations(NodeConfig config, Membership membership, Router router, Peers peers, Reports reports) {
         this.self = config.name();
-        this.zone = config.zone();
+        this.zone = config.placement().zone();
         this.address = new ObservedNode.Address(
-                config.address().host(), config.address().port());
+                config.network().address().host(), config.network().address().port());
         this.membership = membership;
         this.router = router;
         this.peers = peers;

@@ -82,7 +82,7 @@ final class DriverHost implements AutoCloseable {
             Runnable tellOthers) {
         NodeConfig config = context.config();
         this.self = config.name();
-        this.drives = config.driving().on();
+        this.drives = config.placement().driving().on();
         this.clock = clock;
         this.hosts = context.hosts();
         this.driver = driver;

@@ -93,14 +93,17 @@ public final class NodePlacement implements AutoCloseable {
         ClusterObservations observations =
                 new ClusterObservations(config, membership, router, context.peers(), reports);
         PlacementDriver decisions = new PlacementDriver(
-                config.driving().store().apply(new GroupCatalogStore(GroupCatalogStore.by(router), Waiting.REAL)),
+                config.placement()
+                        .driving()
+                        .store()
+                        .apply(new GroupCatalogStore(GroupCatalogStore.by(router), Waiting.REAL)),
                 observations,
                 new ClusterActions(router::route, control, observations::reachableReplicas, Waiting.REAL),
                 new DecisionLog(self),
                 () -> CatalogState.initial(Objects.requireNonNull(membership.layout())),
                 config.driverSettings(),
                 threads.acting());
-        NodeConfig.Scaling scaling = config.scaling();
+        NodeConfig.Scaling scaling = config.placement().scaling();
         this.driver = new DriverHost(
                 context,
                 clock,
@@ -108,7 +111,11 @@ public final class NodePlacement implements AutoCloseable {
                 observations,
                 scaling == null
                         ? null
-                        : new ScalingRunner(scaling.policy(), scaling.provisioner(), callbacks, config.graceMillis()),
+                        : new ScalingRunner(
+                                scaling.policy(),
+                                scaling.provisioner(),
+                                callbacks,
+                                config.placement().graceMillis()),
                 catalog,
                 reports,
                 threads.placement(),

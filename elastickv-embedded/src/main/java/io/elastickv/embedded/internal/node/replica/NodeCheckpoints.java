@@ -44,7 +44,7 @@ public final class NodeCheckpoints {
             NodeThreads threads,
             Map<Integer, ShardHost> shards) {
         this.config = config;
-        if (config.acceptMemoryLoss()) {
+        if (config.storage().acceptMemoryLoss()) {
             warnAtNanos += WARN_NANOS; // most often they have a leader by then
         }
         this.log = log;
@@ -54,7 +54,7 @@ public final class NodeCheckpoints {
         this.checkpointer = new Checkpointer(
                 log,
                 () -> shards.values().stream().map(ShardHost::group).toList(),
-                config.checkpoints(),
+                config.storage().checkpoints(),
                 pace,
                 threads.background(),
                 () -> threads.control(this::poll),
@@ -68,7 +68,7 @@ public final class NodeCheckpoints {
                 threads.serving(),
                 threads::after,
                 System::nanoTime,
-                config.snapshotBytesPerSecond(),
+                config.storage().snapshotBytesPerSecond(),
                 figures);
         server.register(channel.rpc()::register);
     }
@@ -80,7 +80,7 @@ public final class NodeCheckpoints {
                 directory,
                 fetcher,
                 threads.background(),
-                config.checkpoints().retained(),
+                config.storage().checkpoints().retained(),
                 pace,
                 figures,
                 System::nanoTime);
@@ -140,7 +140,7 @@ public final class NodeCheckpoints {
                             + " (Durability.MEMORY). {} {}",
                     config.name(),
                     waiting,
-                    config.acceptMemoryLoss()
+                    config.storage().acceptMemoryLoss()
                             ? "can elect no leader although that is accepted: nodes that are down may have what is"
                                     + " missing. Start them, or let the cluster go on without them"
                                     + " (ClusterAdmin.goOnWithout)"

@@ -55,7 +55,7 @@ public record NodeParts(
 
     @Override
     public boolean acceptMemoryLoss() {
-        return config.acceptMemoryLoss();
+        return config.storage().acceptMemoryLoss();
     }
 
     @Override
@@ -95,7 +95,7 @@ public record NodeParts(
                 listener,
                 birth.preferredLeader(),
                 recovered.start());
-        if (config.leaseReads()) {
+        if (config.consensus().leaseReads()) {
             group.useLeases(System::nanoTime);
         }
         return new ShardHost(
@@ -104,10 +104,10 @@ public record NodeParts(
 
     private RaftConfig raftConfig(String memberId, ShardBirth birth, int replicasHere) {
         RaftConfig defaults = RaftConfig.of(memberId);
-        long electionNanos = config.electionTimeout().toNanos();
+        long electionNanos = config.consensus().electionTimeout().toNanos();
         long heartbeatNanos = Math.max(10_000_000L, electionNanos / 10);
         // Heartbeats renew it, even if one is lost; and nobody waits for long after a crash.
-        LeaseTimes leases = config.leaseReads()
+        LeaseTimes leases = config.consensus().leaseReads()
                 ? new LeaseTimes(
                         Math.min(3 * heartbeatNanos, LeaseMark.LONGEST_LEASE_NANOS), LeaseMark.LONGEST_LEASE_NANOS)
                 : LeaseTimes.NONE;

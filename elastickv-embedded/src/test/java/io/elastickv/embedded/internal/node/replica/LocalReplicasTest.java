@@ -92,7 +92,9 @@ final class LocalReplicasTest {
         log = NodeLog.open(NodeLogOptions.of(directory.wal(), SELF));
         threads = new NodeThreads(SELF, () -> false);
         ClusterChannel channel = new ClusterChannel(
-                ChannelConfig.builder("elastickv", SELF, config.address(), 1).build(), new Deaf());
+                ChannelConfig.builder("elastickv", SELF, config.network().address(), 1)
+                        .build(),
+                new Deaf());
         loop = new EventLoop("loop", log, config.wallMillis(), new NoNetwork());
         splitOffs = new SplitOffs();
         checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
