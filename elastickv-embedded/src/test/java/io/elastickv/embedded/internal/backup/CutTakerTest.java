@@ -158,9 +158,9 @@ class CutTakerTest {
     @Test
     void answersThatMakeNoSenseAreRefusals() {
         leaders = (node, method, request) -> request.shard() == 0 ? new byte[] {9, 9, 9} : granted(request);
-        assertThatThrownBy(this::take).hasMessageContaining("node n0 gave an answer of another version");
+        assertThatThrownBy(this::take).hasMessageContaining("node n0 gave an answer: of version 9");
         leaders = (node, method, request) -> request.shard() == 0 ? new byte[] {2, 1, 0} : granted(request);
-        assertThatThrownBy(this::take).hasMessageContaining("node n0 gave an answer that is cut short");
+        assertThatThrownBy(this::take).hasMessageContaining("node n0 gave an answer: cut short");
     }
 
     @Test

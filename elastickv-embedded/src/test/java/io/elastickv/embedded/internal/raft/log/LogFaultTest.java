@@ -364,7 +364,7 @@ class LogFaultTest {
                 log.submit(batch);
                 log.step();
                 assertThat(future.awaitDurable()).isFalse();
-                assertThat(log.failure()).isInstanceOf(LogMisuseException.class).hasMessageContaining("group ");
+                assertThat(log.failure()).isInstanceOf(LogMisuseException.class).hasMessageContaining("shard ");
                 assertThat(model.difference(reopened(files))).isNull();
             }
         }
