@@ -23,13 +23,16 @@
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-api</artifactId>
         </dependency>
+        <!-- Optional, as the jar has relocated copies of these two (ADR 0025). -->
         <dependency>
             <groupId>org.jgroups</groupId>
             <artifactId>jgroups</artifactId>
+            <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>org.jgroups</groupId>
             <artifactId>jgroups-raft</artifactId>
+            <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>net.openhft</groupId>
@@ -47,6 +50,71 @@
 
     <build>
         <plugins>
+            <!-- Two resources of JGroups name its classes, and shading does not change what is in resources. -->
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-antrun-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <phase>process-resources</phase>
+                        <goals>
+                            <goal>run</goal>
+                        </goals>
+                        <configuration>
+                            <target>
+                                <copy todir="${project.build.outputDirectory}/io/elastickv/embedded/internal/shaded" overwrite="true" encoding="ISO-8859-1">
+                                    <zipfileset src="${org.jgroups:jgroups:jar}" includes="jg-*,JGROUPS_VERSION.properties,LICENSE"/>
+                                    <filterchain>
+                                        <replacestring from="org.jgroups" to="io.elastickv.embedded.internal.shaded.jgroups"/>
+                                    </filterchain>
+                                </copy>
+                            </target>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-shade-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <goals>
+                            <goal>shade</goal>
+                        </goals>
+                        <configuration>
+                            <artifactSet>
+                                <includes>
+                                    <include>org.jgroups:*</include>
+                                </includes>
+                            </artifactSet>
+                            <filters combine.self="override">
+                                <filter>
+                                    <artifact>org.jgroups:*</artifact>
+                                    <includes>
+                                        <include>org/jgroups/**</include>
+                                    </includes>
+                                </filter>
+                            </filters>
+                            <relocations>
+                                <relocation>
+                                    <pattern>org.jgroups</pattern>
+                                    <shadedPattern>io.elastickv.embedded.internal.shaded.jgroups</shadedPattern>
+                                </relocation>
+                                <relocation>
+                                    <pattern>^(jg-.*\.xml|JGROUPS_VERSION\.properties)$</pattern>
+                                    <shadedPattern>io/elastickv/embedded/internal/shaded/$1</shadedPattern>
+                                    <rawString>true</rawString>
+                                </relocation>
+                                <relocation>
+                                    <pattern>^jg-messages$</pattern>
+                                    <shadedPattern>io.elastickv.embedded.internal.shaded.jg-messages</shadedPattern>
+                                    <rawString>true</rawString>
+                                </relocation>
+                            </relocations>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-surefire-plugin</artifactId>
@@ -75,6 +143,10 @@
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
+                <configuration>
+                    <!-- Or the jar of the last build would be shaded again. -->
+                    <forceCreation>true</forceCreation>
+                </configuration>
                 <executions>
                     <!-- LocalCluster and its kin: the other modules test against them. -->
                     <execution>

@@ -8,7 +8,6 @@
     </appender>
     <!-- -Delastickv.log=DEBUG shows more. -->
     <logger name="io.elastickv" level="${elastickv.log:-WARN}"/>
-    <logger name="org.jgroups" level="ERROR"/>
     <root level="WARN">
         <appender-ref ref="STDERR"/>
     </root>

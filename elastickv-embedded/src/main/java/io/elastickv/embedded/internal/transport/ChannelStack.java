@@ -102,10 +102,8 @@ final class ChannelStack {
                 .logCollectMessages(false)
                 .logViewWarnings(false);
 
-        QuietLog.install(Protocol.class, gms);
         JChannel channel =
                 new OwnChannel(tcp, discovery, merge, heartbeats, verify, nakack, unicast, stable, gms, new FRAG2());
-        QuietLog.install(JChannel.class, channel);
         tcp.setBindPort(config.bindAddress().port());
         channel.setName(config.nodeName());
         channel.setDiscardOwnMessages(false);

@@ -26,6 +26,10 @@ public final class ClusterChannel implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ClusterChannel.class);
     private static final long CLOSE_DRAIN_NANOS = 200_000_000L;
 
+    static {
+        JGroupsLog.install();
+    }
+
     private final ChannelConfig config;
     private final byte[] nameBytes;
     private final int headerBytes;
