@@ -51,7 +51,7 @@ public final class Elastickv {
     private int shards = NodeConfig.DEFAULT_SHARDS;
     private int replicationFactor = NodeConfig.DEFAULT_REPLICATION_FACTOR;
     private Durability durability = Durability.FSYNC;
-    private StorageEngine storage = StorageEngine.OFF_HEAP;
+    private @Nullable StorageEngine storage;
     private Duration requestTimeout = Duration.ofSeconds(5);
     private Duration electionTimeout = Duration.ofSeconds(1);
     private boolean leaseReads;
@@ -167,7 +167,10 @@ public final class Elastickv {
         return this;
     }
 
-    /** Where values are kept in memory. Default: {@link StorageEngine#OFF_HEAP}. */
+    /**
+     * Where values are kept in memory. Default: {@link StorageEngine#OFF_HEAP} where the JVM allows it, otherwise
+     * {@link StorageEngine#HEAP} with a warning.
+     */
     public Elastickv storage(StorageEngine choice) {
         this.storage = Objects.requireNonNull(choice, "storage");
         return this;
@@ -345,7 +348,8 @@ public final class Elastickv {
      * @throws IllegalArgumentException if a field has a value that it cannot have, or two contradict each other; the
      *     message names them
      * @throws IllegalStateException if the port is in use, the directory cannot be used, its data cannot be read, or
-     *     the JVM lacks the flags of {@link StorageEngine#OFF_HEAP}; the message says what to do
+     *     the JVM lacks the flags of {@link StorageEngine#OFF_HEAP} although that was chosen; the message says what to
+     *     do
      */
     public ElastickvNode start() {
         return EmbeddedNode.start(check());
@@ -394,7 +398,7 @@ public final class Elastickv {
                 new NodeConfig.Storage(
                         dataDirectory == null ? null : HomeDirectory.resolve(dataDirectory),
                         durability,
-                        storage,
+                        engine(nodeName),
                         acceptMemoryLoss,
                         segmentBytes,
                         checkpoints,
@@ -408,5 +412,12 @@ public final class Elastickv {
                 new NodeConfig.Placement(
                         zone, shards, replicationFactor, replaceAfter.toMillis(), spreading, driving, scaling),
                 wallMillis);
+    }
+
+    private StorageEngine engine(String nodeName) {
+        if (storage != null) {
+            return storage;
+        }
+        return storageless ? StorageEngine.HEAP : DefaultStorage.choose(nodeName);
     }
 }

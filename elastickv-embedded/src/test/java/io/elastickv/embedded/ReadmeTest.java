@@ -108,11 +108,13 @@ class ReadmeTest {
     @Test
     void theSnippetRunsWithoutFlags() throws Exception {
         assertRuns(snippet(), List.of());
+        assertThat(Files.readString(directory.resolve("output")) + Files.readString(directory.resolve("errors")))
+                .contains("keeps its values on the heap", "--add-opens");
     }
 
     @Test
-    void theDefaultStorageRunsWithTheFlagsOfTheManual() throws Exception {
-        String source = snippet().replace(".storage(StorageEngine.HEAP)", "");
+    void theOffHeapStorageRunsWithTheFlagsOfTheManual() throws Exception {
+        String source = snippet().replace(".start()", ".storage(io.elastickv.embedded.StorageEngine.OFF_HEAP).start()");
         assertThat(source).isNotEqualTo(snippet());
         assertRuns(source, flags());
     }

@@ -113,9 +113,8 @@ final class DemoOptions {
     @Option(
             names = "--storage",
             paramLabel = "off-heap|heap",
-            defaultValue = "off-heap",
-            description = "Where values are kept in memory. Default: ${DEFAULT-VALUE}")
-    private StorageEngine storage = StorageEngine.OFF_HEAP;
+            description = "Where values are kept in memory. Default: off-heap if the JVM allows it")
+    private @Nullable StorageEngine storage;
 
     /**
      * The nodes to start, checked against each other.
@@ -160,11 +159,11 @@ final class DemoOptions {
 
     /** A builder with what all nodes have in common. */
     Elastickv builder() {
-        return Elastickv.builder()
+        Elastickv builder = Elastickv.builder()
                 .shards(shards)
                 .replicationFactor(replication)
-                .durability(durability)
-                .storage(storage);
+                .durability(durability);
+        return storage == null ? builder : builder.storage(storage);
     }
 
     @Nullable
