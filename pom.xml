@@ -41,6 +41,8 @@
         <module>elastickv-api</module>
         <module>elastickv-embedded</module>
         <module>elastickv-redis-adapter</module>
+        <module>elastickv-micrometer</module>
+        <module>elastickv-spring-boot-starter</module>
         <module>samples</module>
         <module>benchmarks</module>
     </modules>
@@ -70,9 +72,15 @@
         <jctools.version>4.0.7</jctools.version>
         <picocli.version>4.7.7</picocli.version>
         <jline.version>3.30.16</jline.version>
+        <spring-boot-3.version>3.5.16</spring-boot-3.version>
+        <spring-boot-4.version>4.2.0</spring-boot-4.version>
+        <!-- That of Spring Boot 3. -->
+        <micrometer.version>1.15.12</micrometer.version>
+        <jackson-annotations.version>2.21</jackson-annotations.version>
         <jspecify.version>1.0.1</jspecify.version>
 
         <!-- Tests. Lettuce 6 is the last line on Netty 4.1. -->
+        <jgroups.foreign.version>5.4.5.Final</jgroups.foreign.version>
         <junit.version>5.14.4</junit.version>
         <awaitility.version>4.3.0</awaitility.version>
         <assertj.version>3.27.7</assertj.version>
@@ -137,6 +145,16 @@
                 <version>${project.version}</version>
             </dependency>
 
+            <dependency>
+                <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-micrometer</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-spring-boot-starter</artifactId>
+                <version>${project.version}</version>
+            </dependency>
             <dependency>
                 <groupId>io.netty</groupId>
                 <artifactId>netty-bom</artifactId>
@@ -811,6 +829,12 @@
                     </plugin>
                 </plugins>
             </build>
+        </profile>
+        <profile>
+            <id>spring-sample</id>
+            <modules>
+                <module>samples/spring-boot</module>
+            </modules>
         </profile>
     </profiles>
 </project>

@@ -31,6 +31,16 @@
                 <artifactId>elastickv-redis-adapter</artifactId>
                 <version>${project.version}</version>
             </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-micrometer</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-spring-boot-starter</artifactId>
+                <version>${project.version}</version>
+            </dependency>
         </dependencies>
     </dependencyManagement>
     <build>

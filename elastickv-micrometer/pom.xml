@@ -1,0 +1,41 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+    <modelVersion>4.0.0</modelVersion>
+
+    <parent>
+        <groupId>io.elastickv</groupId>
+        <artifactId>elastickv-parent</artifactId>
+        <version>${revision}</version>
+    </parent>
+
+    <artifactId>elastickv-micrometer</artifactId>
+    <name>Elastickv Micrometer</name>
+    <description>Metrics of a node, and observations of the calls of its store.</description>
+    <properties>
+        <module.name>io.elastickv.micrometer</module.name>
+    </properties>
+    <dependencies>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-api</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.micrometer</groupId>
+            <artifactId>micrometer-core</artifactId>
+            <version>${micrometer.version}</version>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-embedded</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-embedded</artifactId>
+            <type>test-jar</type>
+            <scope>test</scope>
+        </dependency>
+    </dependencies>
+</project>

@@ -1,0 +1,106 @@
+package io.elastickv.micrometer;
+
+import io.elastickv.api.ClusterView;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NodeInfo;
+import io.elastickv.api.NodeMetrics;
+import io.elastickv.api.OperationInfo;
+import io.elastickv.api.ShardInfo;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * Meters of a node's log, checkpoints, replicas and cluster, tagged with its name. They are read from local knowledge
+ * when the registry asks, and cost calls nothing.
+ */
+public final class ElastickvMetrics implements MeterBinder {
+
+    private final ElastickvNode node;
+
+    /** The meters hold {@code node} weakly. */
+    public ElastickvMetrics(ElastickvNode node) {
+        this.node = Objects.requireNonNull(node, "node");
+    }
+
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        counter(registry, "log.syncs", "Syncs of the write-ahead log", NodeMetrics::logSyncs);
+        counter(registry, "log.records", "Records written to the log", NodeMetrics::logRecords);
+        counter(registry, "log.bytes", "Bytes written to the log", NodeMetrics::logBytes);
+        counter(registry, "checkpoints.written", "Checkpoints completed", NodeMetrics::checkpointsWritten);
+        counter(
+                registry,
+                "checkpoints.failed",
+                "Checkpoints that could not be written",
+                NodeMetrics::checkpointsFailed);
+        counter(registry, "checkpoints.bytes", "Bytes of the completed checkpoints", NodeMetrics::checkpointBytes);
+        counter(registry, "snapshots.installed", "Snapshots fetched from other nodes", NodeMetrics::snapshotsInstalled);
+        counter(
+                registry,
+                "snapshots.served",
+                "Snapshots that other nodes began to fetch",
+                NodeMetrics::snapshotsServed);
+
+        String self = node.name();
+        count(registry, "shards", "Shards of the cluster", ClusterView::shards, shard -> true);
+        count(
+                registry,
+                "shards.unavailable",
+                "Shards without a known leader, or whose replica here has failed",
+                ClusterView::shards,
+                shard -> shard.state() != ShardInfo.State.SERVING);
+        count(
+                registry,
+                "replicas",
+                "Shards with a voter on this node",
+                ClusterView::shards,
+                shard -> shard.replicas().contains(self));
+        count(
+                registry,
+                "leaders",
+                "Shards that this node leads",
+                ClusterView::shards,
+                shard -> shard.leader().equals(Optional.of(self)));
+        count(registry, "members", "Nodes that store data", ClusterView::nodes, NodeInfo::member);
+        count(
+                registry,
+                "members.unreachable",
+                "Members that this node does not reach",
+                ClusterView::nodes,
+                other -> other.member() && other.state() == NodeInfo.State.DOWN);
+        count(
+                registry,
+                "placement.operations",
+                "Splits, merges, moves and the like that are running",
+                ClusterView::operations,
+                OperationInfo::isRunning);
+    }
+
+    private void counter(MeterRegistry registry, String name, String description, ToDoubleFunction<NodeMetrics> value) {
+        FunctionCounter.builder("elastickv." + name, node, of -> value.applyAsDouble(of.metrics()))
+                .description(description)
+                .tag("node", node.name())
+                .register(registry);
+    }
+
+    private <T> void count(
+            MeterRegistry registry,
+            String name,
+            String description,
+            Function<ClusterView, List<T>> all,
+            Predicate<T> counted) {
+        Gauge.builder("elastickv." + name, node, of -> (double)
+                        all.apply(of.cluster()).stream().filter(counted).count())
+                .description(description)
+                .tag("node", node.name())
+                .register(registry);
+    }
+}

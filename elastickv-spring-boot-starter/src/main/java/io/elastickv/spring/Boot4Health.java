@@ -1,0 +1,25 @@
+package io.elastickv.spring;
+
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** The health indicator in the types of Spring Boot 4. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnClass(HealthIndicator.class)
+@ConditionalOnProperty(name = "management.health.elastickv.enabled", matchIfMissing = true)
+class Boot4Health {
+
+    @Bean
+    HealthIndicator elastickvHealthIndicator(NodeProbes probes) {
+        return () -> {
+            NodeProbes.Verdict verdict = probes.health();
+            return Health.status(verdict.status())
+                    .withDetails(verdict.details())
+                    .build();
+        };
+    }
+}

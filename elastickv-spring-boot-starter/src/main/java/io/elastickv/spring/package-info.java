@@ -1,0 +1,5 @@
+/** A node that starts and stops with a Spring Boot 3 or 4 application. */
+@NullMarked
+package io.elastickv.spring;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,134 @@
+package io.elastickv.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.NodeInfo;
+import io.elastickv.embedded.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+
+@Timeout(120)
+class StarterIT {
+
+    private static final Bytes KEY = Bytes.utf8("key");
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @EnableAutoConfiguration
+    static class Application {
+        @Bean
+        ElastickvCustomizer zone() {
+            return builder -> builder.zone("rack-1");
+        }
+    }
+
+    @TempDir
+    Path directory;
+
+    private ConfigurableApplicationContext start(String name, int port, String... properties) {
+        return new SpringApplicationBuilder(Application.class)
+                .properties(
+                        "spring.main.banner-mode=off",
+                        "elastickv.storage=heap",
+                        "elastickv.name=" + name,
+                        "elastickv.port=" + port,
+                        "elastickv.data-directory=" + directory.resolve(name))
+                .properties(properties)
+                .run();
+    }
+
+    private static String health(ConfigurableApplicationContext context) {
+        return context.getBean(HealthIndicator.class).health().getStatus().getCode();
+    }
+
+    @Test
+    void anInstanceIsReadyOnceItsClusterServesBesideAnotherJGroups() {
+        assertThat(org.jgroups.Version.printVersion()).startsWith("5.4.");
+        int a = FreePorts.choose();
+        int b = FreePorts.choose();
+        String seeds = "elastickv.seeds=127.0.0.1:" + a + ", 127.0.0.1:" + b;
+        try (var first = start("a", a, seeds)) {
+            ApplicationAvailability availability = first.getBean(ApplicationAvailability.class);
+            assertThat(availability.getLivenessState()).isEqualTo(LivenessState.CORRECT);
+            assertThat(availability.getReadinessState()).isEqualTo(ReadinessState.REFUSING_TRAFFIC);
+            assertThat(health(first)).isEqualTo("OUT_OF_SERVICE");
+            try (var second = start("b", b, seeds)) {
+                await().atMost(PATIENCE)
+                        .until(() -> availability.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
+                first.getBean(KeyValueStore.class).put(KEY, KEY);
+                assertThat(second.getBean(AsyncKeyValueStore.class).get(KEY).join())
+                        .isPresent();
+                await().until(() -> health(first).equals("UP"));
+                await().untilAsserted(() -> assertThat(
+                                first.getBean(ElastickvEndpoint.class).cluster().nodes())
+                        .extracting(NodeInfo::zone)
+                        .containsExactly("rack-1", "rack-1"));
+            }
+            await().atMost(PATIENCE).until(() -> health(first).equals("DOWN"));
+            assertThat(availability.getReadinessState()).isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
+        }
+    }
+
+    @Test
+    void aContextThatIsRestartedInItsJvmHasItsData() {
+        int port = FreePorts.choose();
+        try (var context = start("a", port)) {
+            context.getBean(KeyValueStore.class).put(KEY, KEY);
+        }
+        try (var context = start("a", port)) {
+            assertThat(context.getBean(KeyValueStore.class).get(KEY)).isPresent();
+        }
+    }
+
+    @Test
+    void aNodeThatHasFailedIsNotLive() throws IOException {
+        try (var context = start("a", FreePorts.choose())) {
+            Files.delete(directory.resolve("a/lock"));
+            ApplicationAvailability availability = context.getBean(ApplicationAvailability.class);
+            await().atMost(PATIENCE).until(() -> availability.getLivenessState() == LivenessState.BROKEN);
+            assertThat(availability.getReadinessState()).isEqualTo(ReadinessState.REFUSING_TRAFFIC);
+        }
+    }
+
+    @Test
+    void wrongPropertiesAreNamed() {
+        int port = FreePorts.choose();
+        assertThatThrownBy(() -> start("a", port, "elastickv.seed=127.0.0.1:1"))
+                .hasStackTraceContaining("elastickv.seed");
+        assertThatThrownBy(() -> start("a", port, "elastickv.shards=0"))
+                .hasMessageContaining("elastickv.*: shards = 0");
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void itCanBeTurnedOff() {
+        try (var context = start("a", FreePorts.choose(), "elastickv.enabled=false")) {
+            assertThat(context.getBeansOfType(ElastickvNode.class)).isEmpty();
+        }
+    }
+
+    @Test
+    void editorsAreToldOfTheProperties() {
+        assertThat(Path.of("target/classes/META-INF/spring-configuration-metadata.json"))
+                .content()
+                .contains("elastickv.data-directory", "Where the node keeps its data");
+    }
+}
