@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,6 +58,11 @@ class ReleasedDataIT {
             }
             assertThat(nodes.get(0).cluster().shards()).hasSize(3);
             nodes.get(1).store().put(Bytes.utf8("new"), Bytes.utf8("1"));
+            // All members are updated now, so the first release is to refuse the directory by its format.
+            Awaitility.await()
+                    .atMost(PATIENCE)
+                    .until(() ->
+                            Files.readString(directory.resolve("n1/replicas")).startsWith("elastickv-replicas 3\n"));
         } finally {
             nodes.forEach(ElastickvNode::close);
         }

@@ -96,7 +96,11 @@ final class SplitCrashIT {
     /** What the directory says that it holds. */
     private HeldReplicas held() throws IOException {
         return HeldReplicas.ofLines(CheckedText.read(
-                cluster.directoryOf(0).resolve(HeldReplicas.FILE), HeldReplicas.KIND, HeldReplicas.VERSION, ""));
+                cluster.directoryOf(0).resolve(HeldReplicas.FILE),
+                HeldReplicas.KIND,
+                HeldReplicas.VERSION,
+                HeldReplicas.NEWEST_VERSION,
+                ""));
     }
 
     private ShardBirth birth() throws IOException {

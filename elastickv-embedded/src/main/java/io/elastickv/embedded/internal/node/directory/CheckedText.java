@@ -38,7 +38,7 @@ public final class CheckedText {
     }
 
     /** As {@link #read(Path, String, int, String)}; versions from {@code oldest} on are read too. */
-    static List<String> read(Path file, String kind, int oldest, int version, String remedy) throws IOException {
+    public static List<String> read(Path file, String kind, int oldest, int version, String remedy) throws IOException {
         return read(NodeFiles.system(), file, kind, oldest, version, remedy);
     }
 

@@ -38,6 +38,12 @@ public record HeldReplicas(
     public static final int VERSION = 2;
     public static final int OLDEST_VERSION = 1;
 
+    /**
+     * The same lines as {@link #VERSION}, in a directory whose log may have commands that the first release does not
+     * know.
+     */
+    public static final int NEWEST_VERSION = 3;
+
     public HeldReplicas {
         held = new TreeMap<>(held);
         births = new TreeMap<>(births);
@@ -127,7 +133,11 @@ public record HeldReplicas(
 
     /** The text of the file. */
     public String toText() {
-        StringBuilder text = new StringBuilder(KIND).append(' ').append(VERSION).append('\n');
+        return toText(VERSION);
+    }
+
+    String toText(int format) {
+        StringBuilder text = new StringBuilder(KIND).append(' ').append(format).append('\n');
         text.append("cluster=").append(clusterId).append('\n');
         text.append("node=").append(nodeId).append('\n');
         held.forEach((shard, key) -> text.append("replica=")

@@ -54,6 +54,8 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
     private final NodeFiles files;
     private final String nodeId;
     private final long incarnation;
+    private int replicasFormat = HeldReplicas.VERSION;
+    private @Nullable HeldReplicas lastSaved;
 
     private NodeDirectory(Path directory, String name, DirectoryLock lock, String nodeId, long incarnation) {
         this.directory = directory;
@@ -304,7 +306,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
      *     to it is gone
      */
     @Override
-    public @Nullable HeldReplicas replicas(ClusterLayout layout) {
+    public synchronized @Nullable HeldReplicas replicas(ClusterLayout layout) {
         Path file = directory.resolve(HeldReplicas.FILE);
         HeldReplicas replicas;
         try {
@@ -312,7 +314,10 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                 return null;
             }
             replicas = HeldReplicas.ofLines(CheckedText.read(
-                    file, HeldReplicas.KIND, HeldReplicas.OLDEST_VERSION, HeldReplicas.VERSION, START_EMPTY));
+                    file, HeldReplicas.KIND, HeldReplicas.OLDEST_VERSION, HeldReplicas.NEWEST_VERSION, START_EMPTY));
+            if (Files.readString(file).startsWith(HeldReplicas.KIND + " " + HeldReplicas.NEWEST_VERSION)) {
+                replicasFormat = HeldReplicas.NEWEST_VERSION;
+            }
         } catch (IOException | IllegalArgumentException e) {
             throw new IllegalStateException("file " + file + ": " + e.getMessage() + "; " + START_EMPTY, e);
         }
@@ -321,12 +326,30 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                     + replicas.clusterId() + ", here are directory " + nodeId + " and cluster " + layout.clusterIdText()
                     + "; files of several directories have been mixed: " + START_EMPTY);
         }
+        lastSaved = replicas;
         return replicas;
     }
 
     @Override
-    public void saveReplicas(HeldReplicas replicas) {
-        save(HeldReplicas.FILE, replicas.toText());
+    public synchronized void saveReplicas(HeldReplicas replicas) {
+        save(HeldReplicas.FILE, replicas.toText(replicasFormat));
+        lastSaved = replicas;
+    }
+
+    /**
+     * From now on the first release refuses this directory by the format of a file, and says what to do. Otherwise it
+     * would stop at the first command that it does not know, and name only its type.
+     */
+    public synchronized void refuseFirstRelease() {
+        if (replicasFormat == HeldReplicas.NEWEST_VERSION || lastSaved == null) {
+            return;
+        }
+        try {
+            save(HeldReplicas.FILE, lastSaved.toText(HeldReplicas.NEWEST_VERSION));
+            replicasFormat = HeldReplicas.NEWEST_VERSION;
+        } catch (UncheckedIOException e) {
+            LOG.debug("dataDirectory = {}: its format is raised with the next change of the catalog", directory, e);
+        }
     }
 
     private void save(String file, String text) {

@@ -87,6 +87,9 @@ public final class NodePlacement implements AutoCloseable {
             version.raise(after.settings().version());
             if (version.isAtLeast(ClusterVersion.SECOND)) {
                 router.membersUpdated();
+                if (directory != null) {
+                    directory.refuseFirstRelease();
+                }
             }
         });
         this.follower = new CatalogFollower(context, self, membership, this::released);
