@@ -89,9 +89,11 @@ public record NodeDisk(
         if (wasAlone && !others.isEmpty()) {
             throw new IllegalStateException(
                     "dataDirectory = " + config.storage().dataDirectory()
-                            + ": it has the data of a cluster that this node is alone in, but the node is to be in one with "
+                            + ": it has the data of a cluster that this node is alone in,"
+                            + " but the node is to be in one with "
                             + others
-                            + ". To keep the data, start this node without seeds and without join, and the others with join("
+                            + ". To keep the data, start this node without seeds and"
+                            + " without join, and the others with join("
                             + config.network().address()
                             + "). To leave it behind, give this node an empty directory");
         }
