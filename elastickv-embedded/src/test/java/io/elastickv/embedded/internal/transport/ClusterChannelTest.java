@@ -280,9 +280,8 @@ class ClusterChannelTest {
         assertThat(failureOf(call)).isEqualTo(RpcFailure.NO_ANSWER);
         await().untilAsserted(() -> assertThat(nodes.get(0).reachability).containsExactly("+n2", "-n2"));
         assertThat(System.nanoTime() - start).isLessThan(seconds(5));
-        // The goodbye comes before the end of the connection. A call in between is written, and so counts as sent.
-        await().until(() ->
-                failureOf(nodes.get(0).callAsync("n2", ECHO, new byte[1], seconds(1))) == RpcFailure.NOT_SENT);
+        assertThat(failureOf(nodes.get(0).callAsync("n2", ECHO, new byte[1], seconds(5))))
+                .isEqualTo(RpcFailure.NOT_SENT);
     }
 
     /**

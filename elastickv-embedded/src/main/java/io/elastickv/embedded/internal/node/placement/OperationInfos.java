@@ -48,21 +48,19 @@ final class OperationInfos {
 
     /** As it was when it had just begun. */
     static OperationInfo begun(PastOperation past) {
-        return new OperationInfo(
-                past.id(),
-                past.operation().kind(),
-                shard(past.operation()),
-                past.operation().slots(),
-                past.operation().description(),
-                past.reason(),
-                past.by(),
-                "",
-                Instant.ofEpochMilli(past.startedMillis()),
-                Optional.empty(),
-                Outcome.RUNNING);
+        return of(past, "", Optional.empty(), Outcome.RUNNING);
     }
 
     static OperationInfo of(PastOperation past) {
+        Outcome outcome = switch (past.outcome()) {
+            case DONE -> Outcome.DONE;
+            case UNDONE -> Outcome.UNDONE;
+            case FAILED -> Outcome.FAILED;
+        };
+        return of(past, past.why(), Optional.of(Instant.ofEpochMilli(past.endedMillis())), outcome);
+    }
+
+    private static OperationInfo of(PastOperation past, String note, Optional<Instant> ended, Outcome outcome) {
         return new OperationInfo(
                 past.id(),
                 past.operation().kind(),
@@ -71,14 +69,10 @@ final class OperationInfos {
                 past.operation().description(),
                 past.reason(),
                 past.by(),
-                past.why(),
+                note,
                 Instant.ofEpochMilli(past.startedMillis()),
-                Optional.of(Instant.ofEpochMilli(past.endedMillis())),
-                switch (past.outcome()) {
-                    case DONE -> Outcome.DONE;
-                    case UNDONE -> Outcome.UNDONE;
-                    case FAILED -> Outcome.FAILED;
-                });
+                ended,
+                outcome);
     }
 
     static PlannedOperation of(Plan.Step step) {

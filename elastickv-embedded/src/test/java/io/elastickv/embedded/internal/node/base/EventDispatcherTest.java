@@ -49,4 +49,19 @@ class EventDispatcherTest {
         assertThat(early.told).isEmpty();
         assertThat(late.told).containsExactly("n1");
     }
+
+    @Test
+    void nothingComesBetweenEventsThatAreFiredTogether() {
+        EventDispatcher dispatcher = new EventDispatcher(Runnable::run);
+        ClusterEvent first = new ClusterEvent.NodeReachable("first");
+        Listener listener = new Listener();
+        dispatcher.add(listener);
+        dispatcher.add(event -> {
+            if (event.equals(first)) {
+                dispatcher.fire(new ClusterEvent.NodeReachable("other"));
+            }
+        });
+        dispatcher.fire(first, new ClusterEvent.NodeReachable("second"));
+        assertThat(listener.told).containsExactly("first", "second", "other");
+    }
 }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
@@ -37,5 +38,12 @@ class OwnershipProtocolTest {
                 1, List.of(new SlotRange(2, 3)), new GivenSlots(4, new SlotSpan(5, 6), 7, 0));
         assertBytes(owned.encode(), "0000000000000001 0001 0002 0003 01 0000000000000004 0005 0006 00000007");
         assertThat(OwnershipProtocol.Owned.decode(owned.encode())).isEqualTo(owned);
+    }
+
+    @Test
+    void slotsAreNotAbsorbedWithoutALeader() {
+        byte[] bytes = new OwnershipProtocol.Absorb(1, 2, 3, 4, 5, "").encode();
+        assertThatThrownBy(() -> OwnershipProtocol.Absorb.decode(ByteBuffer.wrap(bytes)))
+                .hasMessageContaining("no leader is named");
     }
 }

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.PlannedOperation;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.plan.Operation;
@@ -24,5 +25,11 @@ class OperationInfosTest {
         PlannedOperation ofCatalog = added(Catalog.GROUP);
         assertThat(ofCatalog.shard()).isEmpty();
         assertThat(ofCatalog.what()).isEqualTo("a replica of the catalog on n4");
+    }
+
+    @Test
+    void aReliefNamesItsSlotAndNotItsKey() {
+        assertThat(new Operation.RelieveKey(3, 1, 77, Bytes.utf8("secret")).description())
+                .isEqualTo("a key in slot 77 of shard 3 is relieved");
     }
 }
