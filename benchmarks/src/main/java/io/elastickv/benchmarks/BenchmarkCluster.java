@@ -7,6 +7,7 @@ import io.elastickv.api.NodeMetrics;
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.Tls;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +44,12 @@ final class BenchmarkCluster implements AutoCloseable {
             Durability durability,
             StorageEngine storage,
             @Nullable Integer loops,
-            @Nullable Long checkpointBytes) {}
+            @Nullable Long checkpointBytes,
+            @Nullable Tls tls) {
+        Settings with(Tls encryption) {
+            return new Settings(shards, durability, storage, loops, checkpointBytes, encryption);
+        }
+    }
 
     private final Settings settings;
     private final Path data;
@@ -105,6 +112,7 @@ final class BenchmarkCluster implements AutoCloseable {
         if (checkpointBytes != null) {
             builder.checkpoints(checkpointBytes, LOG_LIMIT_BYTES);
         }
+        Optional.ofNullable(settings.tls()).ifPresent(builder::tls);
         nodes[i] = builder.start();
     }
 

@@ -32,7 +32,7 @@ import picocli.CommandLine.TypeConversionException;
         usageHelpAutoWidth = true,
         subcommands = ElasticCommand.class,
         description = "Measures three nodes in this process: puts and gets by the number of outstanding operations, or "
-                + "what one of --fill, --restart, --rejoin, --checkpoint and --idle names.")
+                + "what one of --fill, --restart, --rejoin, --checkpoint, --idle and --tls names.")
 public final class BenchmarkMain implements Callable<Integer> {
 
     private static final int MAX_OUTSTANDING = 65_536;
@@ -127,18 +127,21 @@ public final class BenchmarkMain implements Callable<Integer> {
             description = "Instead: does nothing; prints, --rounds times, what processor time that takes.")
     private boolean idle;
 
+    @Option(names = "--tls", description = "Instead: a cluster with TLS and one without take turns, --rounds times.")
+    private boolean tls;
+
     @Option(
             names = "--load",
             paramLabel = "N",
             defaultValue = "64",
-            description = "How many puts are under way in --rejoin and --checkpoint. Default: ${DEFAULT-VALUE}")
+            description = "How many puts are under way in --rejoin, --checkpoint and --tls. Default: ${DEFAULT-VALUE}")
     private int load = 64;
 
     @Option(
             names = "--rounds",
             paramLabel = "N",
             defaultValue = "5",
-            description = "How often --restart and --idle measure. Default: ${DEFAULT-VALUE}")
+            description = "How often --restart, --idle and --tls measure. Default: ${DEFAULT-VALUE}")
     private int rounds = 5;
 
     @Option(
@@ -217,12 +220,12 @@ public final class BenchmarkMain implements Callable<Integer> {
                     spec.commandLine(), "--checkpoint-bytes " + checkpointBytes + ": must be positive");
         }
         check("--rounds", rounds, 1, 1000);
-        if (IntStream.of(fill, restart, rejoin, checkpoint, idle ? 1 : 0)
+        if (IntStream.of(fill, restart, rejoin, checkpoint, idle ? 1 : 0, tls ? 1 : 0)
                         .filter(count -> count > 0)
                         .count()
                 > 1) {
             throw new ParameterException(
-                    spec.commandLine(), "--fill, --restart, --rejoin, --checkpoint, --idle: choose one of them");
+                    spec.commandLine(), "--fill, --restart, --rejoin, --checkpoint, --idle, --tls: choose one of them");
         }
         Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
         Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-benchmark-");
@@ -237,7 +240,7 @@ public final class BenchmarkMain implements Callable<Integer> {
                 ProcessUsage.machineLoad(),
                 parent);
         BenchmarkCluster.Settings settings =
-                new BenchmarkCluster.Settings(shards, durability, storage, loops, checkpointBytes);
+                new BenchmarkCluster.Settings(shards, durability, storage, loops, checkpointBytes, null);
         System.out.printf(
                 Locale.ROOT, "3 nodes, %d shards, %s, %s, %d B values%n", shards, durability, storage, valueBytes);
         return run(settings, directory) == 0 ? 0 : 1;
@@ -249,6 +252,10 @@ public final class BenchmarkMain implements Callable<Integer> {
         if (idle) {
             new IdleRun(Duration.ofSeconds(warmupSeconds), window, rounds).run(settings, directory);
             return 0;
+        }
+        if (tls) {
+            return new TlsRun(new Turns(Duration.ofSeconds(warmupSeconds), window, rounds), keys, valueBytes, load)
+                    .run(settings, directory);
         }
         if (fill > 0) {
             return new FillRun(fill, valueBytes).run(settings, directory);

@@ -73,7 +73,7 @@ final class PutLoad {
     }
 
     /** Prints what went wrong, if anything; returns how much. */
-    private static long report(ClosedLoop loop, boolean ended) {
+    static long report(ClosedLoop loop, boolean ended) {
         if (loop.failed() > 0) {
             System.out.println("FAILED operations, by error: " + loop.failures());
         }

@@ -119,4 +119,27 @@ public interface ClusterAdmin {
      * @throws UnavailableException as there, or if the shards have no leaders in time
      */
     List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout);
+
+    /**
+     * The versions of the cluster and its nodes. Blocks for at most {@code timeout}.
+     *
+     * @throws UnavailableException if this node has not caught up with what the others know in time
+     */
+    UpgradeStatus upgradeStatus(Duration timeout);
+
+    /**
+     * Keeps the cluster on its present version although all nodes are updated, so that they can be taken back. Blocks
+     * for at most {@code timeout}.
+     *
+     * @throws UnavailableException if it is not in effect in time; it may still come into effect
+     */
+    void holdUpgrade(Duration timeout);
+
+    /**
+     * Ends a hold: the next version is activated as soon as all nodes understand it, which cannot be undone. Blocks for
+     * at most {@code timeout}.
+     *
+     * @throws UnavailableException if it is not in effect in time; it may still come into effect
+     */
+    void resumeUpgrade(Duration timeout);
 }

@@ -40,6 +40,15 @@ public interface ElastickvNode extends AutoCloseable {
     NodeMetrics metrics();
 
     /**
+     * What the node has sent to shards so far.
+     *
+     * @throws UnsupportedOperationException by a node that was written before there was this method
+     */
+    default CallMetrics callMetrics() {
+        throw new UnsupportedOperationException("callMetrics");
+    }
+
+    /**
      * Waits until the cluster has formed and this node knows a leader of every shard; if it came back with an empty
      * directory, also until its replicas are made anew. Nothing has to wait for it: operations wait by themselves, each
      * until its own timeout.

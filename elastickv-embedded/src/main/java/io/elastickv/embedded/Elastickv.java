@@ -4,6 +4,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.NodeProvisioner;
 import io.elastickv.api.ScalingPolicy;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -20,6 +21,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,10 +44,7 @@ public final class Elastickv {
     public static final int DEFAULT_PORT = 7801;
 
     private @Nullable String name;
-    private String host = "127.0.0.1";
-    private int port = -1;
-    private List<PeerAddress> seeds = List.of();
-    private List<PeerAddress> join = List.of();
+    private final NetworkSettings network = new NetworkSettings();
     private String zone = "";
     private @Nullable Path dataDirectory;
     private boolean storageless;
@@ -52,6 +52,7 @@ public final class Elastickv {
     private int replicationFactor = NodeConfig.DEFAULT_REPLICATION_FACTOR;
     private Durability durability = Durability.FSYNC;
     private @Nullable StorageEngine storage;
+    private @Nullable Long memoryLimit;
     private Duration requestTimeout = Duration.ofSeconds(5);
     private Duration electionTimeout = Duration.ofSeconds(1);
     private boolean leaseReads;
@@ -67,8 +68,7 @@ public final class Elastickv {
     private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
     private NodeConfig.Driving driving = NodeConfig.Driving.DEFAULT;
     private NodeConfig.@Nullable Scaling scaling;
-    private int probePort;
-    private LinkFilter linkFilter = LinkFilter.OPEN;
+    private int maxClusterVersion = ClusterVersion.CURRENT;
     private LongSupplier wallMillis = System::currentTimeMillis;
 
     private Elastickv() {}
@@ -84,10 +84,29 @@ public final class Elastickv {
         return this;
     }
 
-    /** The host and port at which other nodes reach this one. Default: 127.0.0.1 and {@value #DEFAULT_PORT}. */
-    public Elastickv address(String bindHost, int bindPort) {
-        this.host = PeerAddress.hostOf(Objects.requireNonNull(bindHost, "host"));
-        this.port = bindPort;
+    /**
+     * The host and port at which other nodes reach this one. They may differ from start to start: a node is known by
+     * its data directory. Default: 127.0.0.1, with a {@link #discovery} the IP address of this machine's host name; and
+     * {@value #DEFAULT_PORT}.
+     */
+    public Elastickv address(String host, int port) {
+        network.host = PeerAddress.hostOf(Objects.requireNonNull(host, "host"));
+        network.port = port;
+        return this;
+    }
+
+    /** The port of {@link #address}, with its default host. */
+    public Elastickv port(int port) {
+        network.port = port;
+        return this;
+    }
+
+    /**
+     * Where the node listens, if that is not its {@link #address}: behind NAT or a published port, or on
+     * {@code 0.0.0.0}.
+     */
+    public Elastickv bindAddress(String host, int port) {
+        network.bindAddress = new PeerAddress(host.equals("*") ? "0.0.0.0" : PeerAddress.hostOf(host), port);
         return this;
     }
 
@@ -101,7 +120,7 @@ public final class Elastickv {
 
     /** As {@link #seeds(String...)}. */
     public Elastickv seeds(Collection<String> addresses) {
-        this.seeds = AddressList.parse("seeds", addresses);
+        network.seeds = AddressList.parse("seeds", addresses);
         return this;
     }
 
@@ -117,7 +136,62 @@ public final class Elastickv {
 
     /** As {@link #join(String...)}. */
     public Elastickv join(Collection<String> addresses) {
-        this.join = AddressList.parse("join", addresses);
+        network.join = AddressList.parse("join", addresses);
+        return this;
+    }
+
+    /**
+     * A {@link #discovery} by all A or AAAA records of these names, {@code name:port} each, such as a headless service
+     * of Kubernetes.
+     */
+    public Elastickv dns(String... names) {
+        List<String> checked = List.of(names);
+        if (AddressList.parse("dns", checked).isEmpty()) {
+            throw new IllegalArgumentException("dns = []: expected name:port");
+        }
+        return discovery(() -> checked);
+    }
+
+    /**
+     * Finds the other nodes wherever they are now, even if all have moved at once. A node with an empty directory and
+     * without {@link #seeds} joins the cluster that it finds; under the name of a member that is gone, it takes that
+     * one's place. For the first start see {@link #founder}.
+     */
+    public Elastickv discovery(Discovery source) {
+        network.discovery = Objects.requireNonNull(source, "discovery");
+        return this;
+    }
+
+    /**
+     * The one node that founds a cluster if its {@link #discovery} finds none, such as the first pod of a StatefulSet;
+     * the same name on all nodes. It serves alone, and the shards get their replicas as others join. Default: nobody,
+     * so that no cluster is founded by mistake.
+     */
+    public Elastickv founder(String nodeName) {
+        network.founder = nodeName.strip();
+        return this;
+    }
+
+    /**
+     * Encrypts all traffic between nodes, and admits only those with a trusted certificate. Give it a {@link Tls},
+     * which says what is checked, or contexts of your own. Default: plain text, open to whoever reaches the port.
+     */
+    public Elastickv tls(Supplier<SSLContext> contexts) {
+        network.tls = Tls.of(contexts);
+        return this;
+    }
+
+    /** {@link #tls} without certificates: see {@link Tls#sharedSecret}. */
+    public Elastickv sharedSecret(String secret) {
+        return tls(Tls.sharedSecret(secret));
+    }
+
+    /**
+     * Keeps the cluster from activating a later version, as {@link io.elastickv.api.ClusterAdmin#holdUpgrade} does.
+     * With 1 the first release, which knows no such hold, can return. Default: what this library understands.
+     */
+    public Elastickv maxClusterVersion(int version) {
+        this.maxClusterVersion = version;
         return this;
     }
 
@@ -173,6 +247,16 @@ public final class Elastickv {
      */
     public Elastickv storage(StorageEngine choice) {
         this.storage = Objects.requireNonNull(choice, "storage");
+        return this;
+    }
+
+    /**
+     * How many bytes the whole process may use. Before its data outgrows that, or the heap if the values are kept
+     * there, writes to the node's shards are refused with {@link io.elastickv.api.OverloadedException}. Default: the
+     * limit of its container, or the machine's memory.
+     */
+    public Elastickv memoryLimit(long bytes) {
+        this.memoryLimit = bytes;
         return this;
     }
 
@@ -306,7 +390,7 @@ public final class Elastickv {
      * each replica. Default: 0, no such port.
      */
     public Elastickv probePort(int loopbackPort) {
-        this.probePort = loopbackPort;
+        network.probePort = loopbackPort;
         return this;
     }
 
@@ -335,7 +419,7 @@ public final class Elastickv {
 
     /** For tests: what may pass between nodes, and what time it is. */
     Elastickv faults(LinkFilter filter, LongSupplier clockMillis) {
-        this.linkFilter = filter;
+        network.linkFilter = filter;
         this.wallMillis = clockMillis;
         return this;
     }
@@ -357,7 +441,7 @@ public final class Elastickv {
 
     private NodeConfig check() {
         String nodeName = SettingChecks.name(name);
-        SettingChecks.address(host, port);
+
         if (storageless && dataDirectory != null) {
             throw new IllegalArgumentException("storageless = true and dataDirectory = " + dataDirectory
                     + ": a storage-less node has no data directory; leave one of the two out");
@@ -366,26 +450,17 @@ public final class Elastickv {
             throw new IllegalArgumentException(
                     "dataDirectory is not set: say where the node keeps its data, or choose storageless()");
         }
-        int actualPort = port >= 0 ? port : storageless ? 0 : DEFAULT_PORT;
-        if (!storageless && actualPort == 0) {
-            throw new IllegalArgumentException("port = 0: a node that stores data needs a port that others know");
-        }
-        // The others know this node as the seeds write it.
-        PeerAddress address = AddressList.asWritten(seeds, new PeerAddress(host, actualPort));
-        List<PeerAddress> contacts = storageless ? SettingChecks.contacts(seeds, join) : seeds;
-        if (!storageless) {
-            SettingChecks.members(address, seeds, join);
-        }
+        Path directory = dataDirectory == null ? null : HomeDirectory.resolve(dataDirectory);
         SettingChecks.zone(zone);
-        SettingChecks.range("probePort", probePort, 0, 65_535);
-        if (storageless && probePort != 0) {
-            throw new IllegalArgumentException(
-                    "probePort = " + probePort + ": a storage-less node has no replicas to show");
-        }
+        SettingChecks.range("maxClusterVersion", maxClusterVersion, ClusterVersion.FIRST, Short.MAX_VALUE);
         SettingChecks.range("shards", shards, 1, KeySlot.COUNT);
         SettingChecks.range("replicationFactor", replicationFactor, 1, 7);
         SettingChecks.range("eventLoops", eventLoops, 1, 256);
         SettingChecks.range("maxPendingOperations", maxPendingOperations, 1, 10_000_000);
+        if (memoryLimit != null && memoryLimit < 64L << 20) {
+            throw new IllegalArgumentException(
+                    "memoryLimit = " + memoryLimit + ": is in bytes, and must be at least 64 MiB");
+        }
         if (maxPendingBytes != null && maxPendingBytes < 1) {
             throw new IllegalArgumentException("maxPendingBytes = " + maxPendingBytes + ": must be positive");
         }
@@ -394,16 +469,18 @@ public final class Elastickv {
         SettingChecks.between("electionTimeout", electionTimeout, Duration.ofMillis(100), Duration.ofMinutes(1));
         return new NodeConfig(
                 nodeName,
-                new NodeConfig.Network(address, contacts, storageless ? List.of() : join, probePort, linkFilter),
+                network.check(directory),
                 new NodeConfig.Storage(
-                        dataDirectory == null ? null : HomeDirectory.resolve(dataDirectory),
+                        directory,
                         durability,
                         engine(nodeName),
+                        memoryLimit,
                         acceptMemoryLoss,
                         segmentBytes,
                         checkpoints,
                         snapshotBytesPerSecond),
-                new NodeConfig.Consensus(electionTimeout, leaseReads, eventLoops),
+                new NodeConfig.Consensus(
+                        electionTimeout, leaseReads, eventLoops, Math.min(maxClusterVersion, ClusterVersion.CURRENT)),
                 new NodeConfig.Calls(
                         requestTimeout,
                         maxPendingOperations,

@@ -4,7 +4,6 @@ import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,41 +48,36 @@ final class SettingChecks {
             throw new IllegalArgumentException(
                     "address: host = " + host + " is no host; give the port as the second argument");
         }
-        if (ANY_ADDRESS.contains(host)) {
+        if (isAnyAddress(host)) {
             throw new IllegalArgumentException("address: host = " + host
-                    + " is every address of this machine; name the one at which other nodes reach it");
+                    + " is every address of this machine; name the one at which other nodes reach it"
+                    + ", and give this one to bindAddress");
         }
         if (port < -1 || port > 65_535) {
             throw new IllegalArgumentException("port = " + port + ": must be within 0-65535");
         }
     }
 
-    /** Who stores nothing is no member: seeds and join both name members that it may go to. */
-    static List<PeerAddress> contacts(List<PeerAddress> seeds, List<PeerAddress> join) {
-        List<PeerAddress> contacts =
-                Stream.concat(seeds.stream(), join.stream()).distinct().toList();
-        if (contacts.isEmpty()) {
-            throw new IllegalArgumentException("seeds = []: a storage-less node needs the address of some member");
-        }
-        return contacts;
-    }
-
-    /** The other members that a node at {@code address} forms a cluster with, or joins. */
-    static void members(PeerAddress address, List<PeerAddress> seeds, List<PeerAddress> join) {
+    /** The other members that a node at {@code address} forms a cluster with, or joins; null for any address. */
+    static void members(@Nullable PeerAddress address, List<PeerAddress> seeds, List<PeerAddress> join) {
         AddressList.checkDistinct("seeds", seeds);
         if (!join.isEmpty() && !seeds.isEmpty()) {
             throw new IllegalArgumentException("join = " + join + " and seeds = " + seeds
                     + ": a node joins a cluster that is there, or forms one with its seeds; leave one of the two out");
         }
-        if (!seeds.isEmpty() && !seeds.contains(address)) {
+        if (address != null && !seeds.isEmpty() && !seeds.contains(address)) {
             throw new IllegalArgumentException("seeds = " + seeds + ": lacks the node's own address " + address
                     + ", as other members name it; seeds are the addresses of all initial members, and address() says"
                     + " which of them this node is");
         }
-        if (join.stream().anyMatch(address::isSameAs)) {
+        if (address != null && join.stream().anyMatch(address::isSameAs)) {
             throw new IllegalArgumentException(
                     "join = " + join + ": names the node's own address; name members of the cluster that it joins");
         }
+    }
+
+    static boolean isAnyAddress(String host) {
+        return ANY_ADDRESS.contains(host);
     }
 
     static void range(String field, int value, int least, int most) {

@@ -35,6 +35,7 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
     private final boolean[][] cut;
 
     private final double[] loss;
+    private final int[] moves;
     private final Thread atExit = new Thread(this::remove, "remove-namespaces");
 
     /**
@@ -44,6 +45,7 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
      */
     NetworkNamespaces(int size) {
         this.size = size;
+        this.moves = new int[size];
         this.cut = new boolean[size + 1][size + 1];
         this.loss = new double[size + 1];
         // A network of its own for each process that runs at the same time, more likely than not; the kernel tells if
@@ -92,7 +94,7 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
 
     @Override
     public String addressOf(int member) {
-        return network + (member + 1);
+        return network + (member + 1 + size * moves[member]);
     }
 
     @Override
@@ -103,6 +105,13 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
     @Override
     public List<String> prefixOf(int member) {
         return List.of("ip", "netns", "exec", namespaceOf(member));
+    }
+
+    /** Gives a machine an address that none has had. */
+    void renumber(int member) {
+        run("", "ip", "-n", namespaceOf(member), "addr", "del", addressOf(member) + "/24", "dev", "eth0");
+        moves[member]++;
+        run("", "ip", "-n", namespaceOf(member), "addr", "add", addressOf(member) + "/24", "dev", "eth0");
     }
 
     /** How {@link #set} and {@link #lose} call this process. */

@@ -3,6 +3,7 @@ package io.elastickv.embedded;
 import io.elastickv.embedded.history.HistoryLines;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
@@ -31,6 +32,9 @@ final class ProcessMember {
     /** What lines begin with that whoever runs a test should see at once. */
     static final String SLOW = "slow: ";
 
+    static final String CLASS_PATH =
+            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+
     private static final int MOST_OUTPUT = 40_000;
 
     private final String name;
@@ -49,6 +53,7 @@ final class ProcessMember {
      * Starts the process.
      *
      * @param prefix what its command line begins with
+     * @param settings those of {@link ProcessNode}; {@code patch} is a directory of classes that replace the library's
      * @param history gets what the member's load does
      */
     ProcessMember(String name, List<String> prefix, String heap, Map<String, String> settings, HistoryLines history) {
@@ -67,7 +72,8 @@ final class ProcessMember {
             }
         }
         command.add("-cp");
-        command.add(System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")));
+        command.add(
+                settings.containsKey("patch") ? settings.get("patch") + File.pathSeparator + CLASS_PATH : CLASS_PATH);
         command.add(ProcessNode.class.getName());
         command.add("name=" + name);
         settings.forEach((key, value) -> command.add(key + "=" + value));
@@ -252,6 +258,12 @@ final class ProcessMember {
     /** Has it start a second node on its directory, which is refused. */
     void startAgain() {
         say("again");
+    }
+
+    /** Ends it in good order, and waits for that. */
+    void stop() throws IOException {
+        process.getOutputStream().close();
+        awaitEnd();
     }
 
     /** SIGSTOP. */

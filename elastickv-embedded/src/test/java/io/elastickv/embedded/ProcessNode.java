@@ -5,6 +5,7 @@ import ch.qos.logback.classic.Logger;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.embedded.history.HistoryLines;
 import io.elastickv.embedded.history.HistoryRecorder;
@@ -19,6 +20,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,11 +28,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node in a process of its own, for tests that kill it. Arguments are {@code name=value}: {@code name}, {@code host},
- * {@code port}, {@code seeds} or {@code join}, {@code directory}, {@code replaceAfterMillis}, {@code shards},
- * {@code storage}, {@code durability}, {@code leases}; {@code checkpointBytes} makes checkpoints and the log's files
- * small, so that there are many of them; {@code crashes} lets it answer what {@link ProcessCrashes} says, on {@code ask
- * NUMBER COMMAND}, with {@code answer NUMBER TEXT}; {@code ask NUMBER burst PREFIX COUNT BYTES} is answered with the
- * fates of a {@link ValueBurst} through the node.
+ * {@code port}, {@code seeds} or {@code join} or {@code dns} with {@code founder}, {@code secret}, {@code memoryLimit},
+ * {@code directory}, {@code replaceAfterMillis}, {@code shards}, {@code storage}, {@code durability}, {@code leases};
+ * {@code checkpointBytes} makes checkpoints and the log's files small, so that there are many of them; {@code crashes}
+ * lets it answer what {@link ProcessCrashes} says, on {@code ask NUMBER COMMAND}, with {@code answer NUMBER TEXT};
+ * {@code ask NUMBER burst PREFIX COUNT BYTES} is answered with the fates of a {@link ValueBurst} through the node.
  *
  * <p>Says {@code serving} when it has written and read a key of every shard, and again on {@code serve}; begins a
  * {@link RegisterLoad} through itself on {@code load WRITER PREFIX SEED CLIENTS KEYS}, of which it tells every
@@ -101,9 +103,13 @@ public final class ProcessNode {
         }
         if (settings.containsKey("join")) {
             builder.join(settings.get("join").split(","));
-        } else {
+        } else if (settings.containsKey("dns")) {
+            builder.dns(settings.get("dns")).founder(settings.get("founder"));
+        } else if (settings.containsKey("seeds")) {
             builder.seeds(settings.get("seeds").split(","));
         }
+        Optional.ofNullable(settings.get("secret")).ifPresent(builder::sharedSecret);
+        Optional.ofNullable(settings.get("memoryLimit")).map(Long::valueOf).ifPresent(builder::memoryLimit);
         if (settings.containsKey("replaceAfterMillis")) {
             builder.replaceDeadNodesAfter(Duration.ofMillis(Long.parseLong(settings.get("replaceAfterMillis"))));
         }
@@ -211,11 +217,29 @@ public final class ProcessNode {
     }
 
     private String answer(String[] question) {
+        if (question[0].equals("call")) {
+            return call(question[1], Bytes.utf8(question[2]));
+        }
+        if (question[0].equals("resume")) {
+            node.admin().resumeUpgrade(Duration.ofSeconds(20));
+            return "resumed";
+        }
         if (question[0].equals("burst")) {
             return ValueBurst.run(
                     node.store(), question[1], Integer.parseInt(question[2]), Integer.parseInt(question[3]));
         }
         return crashes == null ? "failed: started without crashes" : crashes.answer(node, question);
+    }
+
+    /** By name, as the method may be one of a later version. */
+    private String call(String method, Bytes key) {
+        try {
+            return String.valueOf(KeyValueStore.class
+                    .getMethod(method, Bytes.class)
+                    .invoke(node.store().withTimeout(Duration.ofMillis(500)), key));
+        } catch (ReflectiveOperationException e) {
+            return "failed: " + (e.getCause() == null ? e : e.getCause());
+        }
     }
 
     private void startAgain() {

@@ -33,6 +33,7 @@ final class RegisterLoad implements AutoCloseable {
     private final List<Thread> threads = new ArrayList<>();
     private final Queue<Throwable> unexpected = new ConcurrentLinkedQueue<>();
     private final AtomicLong answered = new AtomicLong();
+    private final AtomicLong longestNanos = new AtomicLong();
     private volatile boolean stop;
 
     RegisterLoad(Supplier<List<ElastickvNode>> nodes, long seed, int clients, int keys, Duration timeout) {
@@ -87,6 +88,7 @@ final class RegisterLoad implements AutoCloseable {
             Bytes value = Bytes.utf8(text);
             int dice = random.nextInt(100);
             HistoryRecorder.Call call = null;
+            long beganNanos = System.nanoTime();
             try {
                 if (dice < 50) {
                     call = client.read(key);
@@ -116,6 +118,7 @@ final class RegisterLoad implements AutoCloseable {
                     call.done(store.delete(name));
                 }
                 answered.incrementAndGet();
+                longestNanos.accumulateAndGet(System.nanoTime() - beganNanos, Math::max);
             } catch (NotAppliedException e) {
                 call.notApplied();
             } catch (OutcomeUnknownException e) {
@@ -130,6 +133,10 @@ final class RegisterLoad implements AutoCloseable {
     /** Waits until {@code more} operations have had their result from now on. */
     void awaitProgress(long more) {
         Progress.await("answered operations", answered::get, more, () -> !unexpected.isEmpty());
+    }
+
+    Duration longestCall() {
+        return Duration.ofNanos(longestNanos.get());
     }
 
     /** Ends the load; what it has seen. */

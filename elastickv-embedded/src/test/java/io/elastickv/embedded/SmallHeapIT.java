@@ -1,8 +1,12 @@
 package io.elastickv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OverloadedException;
 import io.elastickv.api.VersionedValue;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,10 +17,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * More large values at once than the heap of a node can hold: each is written or refused, and every node lives and
@@ -61,6 +68,33 @@ class SmallHeapIT {
     void aSingleNodeOutlivesABurstToo() {
         try (ProcessCluster cluster = new ProcessCluster(directory, "256m", SETTINGS, 1)) {
             burstOfMembers(cluster);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"HEAP", "OFF_HEAP"})
+    void aNodeThatIsFullRefusesWritesUntilKeysAreDeleted(String storage) {
+        long limit = 320L << 20;
+        Bytes value = Bytes.copyOf(new byte[100_000]);
+        try (ProcessCluster cluster =
+                new ProcessCluster(directory, "128m", Map.of("storage", storage, "memoryLimit", "" + limit), 1)) {
+            KeyValueStore store = cluster.client().store();
+            long before = store.size();
+            AtomicInteger written = new AtomicInteger();
+            assertThatThrownBy(() -> {
+                        while (written.get() < limit / value.length()) {
+                            store.put(PutLoad.entry(written.get()), value);
+                            written.incrementAndGet();
+                        }
+                    })
+                    .isInstanceOf(OverloadedException.class)
+                    .hasMessageContaining("the memory of [p0] is full");
+            assertThat(store.size() - before).isEqualTo(written.get()).isGreaterThan(300);
+            for (int i = 0; i < written.get() / 2; i++) {
+                assertThat(store.delete(PutLoad.entry(i))).isTrue();
+            }
+            await().ignoreException(OverloadedException.class).until(() -> store.put(PutLoad.entry(0), value) > 0);
+            assertThat(cluster.member(0).output()).doesNotContain("OutOfMemoryError");
         }
     }
 

@@ -49,6 +49,14 @@ public final class ElastickvMetrics implements MeterBinder {
                 "Snapshots that other nodes began to fetch",
                 NodeMetrics::snapshotsServed);
 
+        nodeCounter(registry, "operations", "Operations sent to shards", of ->
+                (double) of.callMetrics().operations());
+        nodeCounter(registry, "retries", "Operations sent again", of ->
+                (double) of.callMetrics().retries());
+        Gauge.builder("elastickv.pending", node, of -> of.callMetrics().pending())
+                .description("Operations under way")
+                .tag("node", node.name())
+                .register(registry);
         String self = node.name();
         count(registry, "shards", "Shards of the cluster", ClusterView::shards, shard -> true);
         count(
@@ -85,7 +93,12 @@ public final class ElastickvMetrics implements MeterBinder {
     }
 
     private void counter(MeterRegistry registry, String name, String description, ToDoubleFunction<NodeMetrics> value) {
-        FunctionCounter.builder("elastickv." + name, node, of -> value.applyAsDouble(of.metrics()))
+        nodeCounter(registry, name, description, of -> value.applyAsDouble(of.metrics()));
+    }
+
+    private void nodeCounter(
+            MeterRegistry registry, String name, String description, ToDoubleFunction<ElastickvNode> value) {
+        FunctionCounter.builder("elastickv." + name, node, value)
                 .description(description)
                 .tag("node", node.name())
                 .register(registry);

@@ -6,9 +6,12 @@ import io.elastickv.api.NodeInfo;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.Readiness;
 import io.elastickv.api.ShardInfo;
+import java.time.Duration;
 import java.util.List;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
+import org.springframework.boot.actuate.endpoint.annotation.Selector;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 
 /** The Actuator endpoint {@code elastickv}: the cluster as this node sees it. Read-only. */
@@ -24,6 +27,9 @@ class ElastickvEndpoint {
             List<NodeInfo> nodes,
             List<ShardInfo> shards,
             List<OperationInfo> operations) {}
+
+    /** Leaves a third of the time that Kubernetes gives a pod to end by default. */
+    private static final Duration STOP_PATIENCE = Duration.ofSeconds(20);
 
     private final ClusterView view;
     private final NodeProbes probes;
@@ -44,5 +50,17 @@ class ElastickvEndpoint {
                 view.nodes(),
                 view.shards(),
                 view.operations());
+    }
+
+    /** {@code may-stop} waits until the cluster can do without this node, since a preStop hook asks only once. */
+    @ReadOperation
+    WebEndpointResponse<List<String>> probe(@Selector String question) {
+        if (!question.equals("may-stop")) {
+            return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
+        }
+        List<String> needed = probes.awaitDispensable(STOP_PATIENCE);
+        return new WebEndpointResponse<>(
+                needed,
+                needed.isEmpty() ? WebEndpointResponse.STATUS_OK : WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE);
     }
 }

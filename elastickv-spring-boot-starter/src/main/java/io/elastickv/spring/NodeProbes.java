@@ -8,6 +8,7 @@ import io.elastickv.api.ShardInfo;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** Answers the questions of a deployment about the local node. Thread-safe. */
@@ -55,6 +56,20 @@ final class NodeProbes {
         } catch (ElastickvException e) {
             List<String> reason = List.of(String.valueOf(e.getMessage()));
             return new Readiness(node.name(), reason, reason);
+        }
+    }
+
+    /** Why the cluster still needs this node when the patience is over; empty as soon as it does not. */
+    List<String> awaitDispensable(Duration patience) {
+        long deadlineNanos = System.nanoTime() + patience.toNanos();
+        while (true) {
+            List<String> needed = hasFailed() ? List.of() : readiness().needed();
+            if (needed.isEmpty()
+                    || System.nanoTime() - deadlineNanos >= 0
+                    || Thread.currentThread().isInterrupted()) {
+                return needed;
+            }
+            LockSupport.parkNanos(TIMEOUT.toNanos());
         }
     }
 

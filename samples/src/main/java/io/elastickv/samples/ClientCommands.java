@@ -50,6 +50,7 @@ final class ClientCommands {
                 .addSubcommand(new ReplicaCommands.Add(session))
                 .addSubcommand(new ReplicaCommands.Remove(session))
                 .addSubcommand(new ReadyCommand(session))
+                .addSubcommand(new UpgradeCommand(session))
                 .addSubcommand(new LossCommand(session));
         return CommandLines.prepare(line)
                 .registerConverter(Duration.class, ClientArguments::duration)

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
@@ -56,6 +57,9 @@ public final class ClientMain implements Callable<Integer> {
             description = "The address of this machine at which members reach the client. Default: ${DEFAULT-VALUE}")
     private String host = "127.0.0.1";
 
+    @Mixin
+    private SecurityOptions security = new SecurityOptions();
+
     private final ClientSession session = new ClientSession(this::settings, System.out, System.err);
 
     /** Runs the client. */
@@ -72,7 +76,7 @@ public final class ClientMain implements Callable<Integer> {
     }
 
     private ClientSession.Settings settings() {
-        return new ClientSession.Settings(seeds, timeout, host);
+        return new ClientSession.Settings(seeds, timeout, host, security);
     }
 
     @Override

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class ClientSession implements AutoCloseable {
 
     /** How to reach the cluster. */
-    record Settings(List<String> seeds, Duration timeout, String host) {}
+    record Settings(List<String> seeds, Duration timeout, String host, SecurityOptions security) {}
 
     private final Supplier<Settings> settings;
     private final PrintStream out;
@@ -86,7 +86,8 @@ final class ClientSession implements AutoCloseable {
             Settings chosen = settings.get();
             byte[] random = new byte[4];
             new SecureRandom().nextBytes(random);
-            joined = Elastickv.builder()
+            joined = chosen.security()
+                    .applyTo(Elastickv.builder())
                     .name("client-" + HexFormat.of().formatHex(random))
                     .address(chosen.host(), 0)
                     .seeds(chosen.seeds())

@@ -68,7 +68,7 @@ final class DemoCluster implements AutoCloseable {
         Path data = data(settings);
         ElastickvNode node;
         try {
-            node = options.builder()
+            node = options.builder(settings.port())
                     .name(settings.name())
                     .address(settings.host(), settings.port())
                     .seeds(settings.seeds())

@@ -6,7 +6,9 @@ import io.elastickv.embedded.StorageEngine;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -60,9 +62,36 @@ final class DemoOptions {
     private List<String> join = List.of();
 
     @Option(
+            names = "--dns",
+            paramLabel = "NAME:PORT",
+            description = "A name with the addresses of all nodes, wherever they are now; needs --node.")
+    private @Nullable String dns;
+
+    @Option(
+            names = "--founder",
+            paramLabel = "NAME",
+            description = "The node that founds a cluster if --dns finds none.")
+    private @Nullable String founder;
+
+    @Option(names = "--bind-host", paramLabel = "HOST", description = "Where the node listens. Default: as --host")
+    private @Nullable String bindHost;
+
+    @Option(names = "--bind-port", paramLabel = "P", description = "Likewise; needs --node. Default: as --port")
+    private @Nullable Integer bindPort;
+
+    @Option(
+            names = "--max-cluster-version",
+            paramLabel = "N",
+            description = "Lets no later version be activated; with 1 the first release can return.")
+    private @Nullable Integer maxClusterVersion;
+
+    @Mixin
+    private SecurityOptions security = new SecurityOptions();
+
+    @Option(
             names = "--redis-host",
             paramLabel = "HOST",
-            description = "Where Redis clients reach the node. Default: as --host")
+            description = "Where Redis clients reach the node. Default: as --bind-host")
     private @Nullable String redisHost;
 
     @Option(
@@ -122,7 +151,7 @@ final class DemoOptions {
      * @throws ParameterException naming the options that contradict each other or a value that cannot be
      */
     List<NodeSettings> nodes() {
-        String forRedis = redisHost != null ? redisHost : host;
+        String forRedis = redisHost != null ? redisHost : bindHost != null ? bindHost : host;
         String single = node;
         int count = single == null ? NODES : 1;
         if (single == null && !seeds.isEmpty()) {
@@ -130,6 +159,9 @@ final class DemoOptions {
         }
         if (single == null && !join.isEmpty()) {
             throw wrong("--join needs --node: without --node three nodes of their own start in this process");
+        }
+        if (single == null && (dns != null || bindPort != null)) {
+            throw wrong("--dns and --bind-port need --node");
         }
         if (!seeds.isEmpty() && !join.isEmpty()) {
             throw wrong("--seeds and --join: an initial member has seeds, any other one joins");
@@ -157,13 +189,20 @@ final class DemoOptions {
         return nodes;
     }
 
-    /** A builder with what all nodes have in common. */
-    Elastickv builder() {
+    /** A builder with what all nodes have in common, for the one with this port. */
+    Elastickv builder(int nodePort) {
         Elastickv builder = Elastickv.builder()
                 .shards(shards)
                 .replicationFactor(replication)
                 .durability(durability);
-        return storage == null ? builder : builder.storage(storage);
+        if (bindHost != null || bindPort != null) {
+            builder.bindAddress(bindHost != null ? bindHost : host, bindPort != null ? bindPort : nodePort);
+        }
+        Optional.ofNullable(dns).ifPresent(builder::dns);
+        Optional.ofNullable(founder).ifPresent(builder::founder);
+        Optional.ofNullable(maxClusterVersion).ifPresent(builder::maxClusterVersion);
+        Optional.ofNullable(storage).ifPresent(builder::storage);
+        return security.applyTo(builder);
     }
 
     @Nullable

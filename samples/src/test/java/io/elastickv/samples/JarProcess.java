@@ -60,7 +60,9 @@ final class JarProcess implements AutoCloseable {
                 .redirectInput(input.toFile())
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile());
-        builder.environment().keySet().removeAll(List.of("ELASTICKV_PASSWORD", "JAVA_TOOL_OPTIONS"));
+        builder.environment()
+                .keySet()
+                .removeAll(List.of("ELASTICKV_PASSWORD", "ELASTICKV_SHARED_SECRET", "JAVA_TOOL_OPTIONS"));
         return new JarProcess(builder.start(), out, err);
     }
 

@@ -58,7 +58,8 @@ class LossCommandIT {
         nodes.get(2).close();
         ByteArrayOutputStream said = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(said, true, UTF_8);
-        ClientSession.Settings settings = new ClientSession.Settings(seeds, Duration.ofSeconds(2), "127.0.0.1");
+        ClientSession.Settings settings =
+                new ClientSession.Settings(seeds, Duration.ofSeconds(2), "127.0.0.1", new SecurityOptions());
         try (ClientSession session = new ClientSession(() -> settings, out, out)) {
             for (String line : List.of("go-on-without n1 n2", "go-on-without n1 n2 --accept-loss", "get key")) {
                 assertThat(ClientCommands.commandLine(new ClientMain(), session).execute(line.split(" ")))

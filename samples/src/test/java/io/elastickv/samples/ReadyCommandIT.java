@@ -53,7 +53,8 @@ class ReadyCommandIT {
         }
         nodes.forEach(node -> node.awaitReady(PATIENCE));
         PrintStream out = new PrintStream(said, true, UTF_8);
-        ClientSession.Settings settings = new ClientSession.Settings(seeds, Duration.ofSeconds(5), "127.0.0.1");
+        ClientSession.Settings settings =
+                new ClientSession.Settings(seeds, Duration.ofSeconds(5), "127.0.0.1", new SecurityOptions());
         try (ClientSession session = new ClientSession(() -> settings, out, out)) {
             assertThat(client(session, "ready n2")).as(said.toString(UTF_8)).isEqualTo(ExitCode.OK);
             assertThat(client(session, "ready n2 --to-stop"))

@@ -50,6 +50,7 @@ final class ArchitectureTest {
             "node.directory",
             "node.base",
             "backup",
+            "memory",
             "placement.driver",
             "placement.load",
             "placement.catalog",
@@ -63,6 +64,8 @@ final class ArchitectureTest {
             "raft",
             "raft.log",
             "raft.core",
+            "handshake",
+            "tls",
             "codec",
             "files",
             "common");
@@ -126,12 +129,13 @@ final class ArchitectureTest {
     }
 
     @Test
-    void theTransportKnowsNoOtherPackage() {
+    void theTransportKnowsNothingOfWhatItCarries() {
         check(noClasses()
                 .that(in(TRANSPORT))
                 .should()
-                .dependOnClassesThat(
-                        resideInAnyPackage(BASE + "..", API + "..").and(DescribedPredicate.not(in(TRANSPORT)))));
+                .dependOnClassesThat(resideInAnyPackage(BASE + "..", API + "..")
+                        .and(DescribedPredicate.not(
+                                in(TRANSPORT).or(in("handshake")).or(in("tls")).or(in("common"))))));
     }
 
     @Test
@@ -183,6 +187,7 @@ final class ArchitectureTest {
                                     boolean clean = types.stream()
                                             .allMatch(name -> name.isEmpty()
                                                     || name.startsWith("java.")
+                                                    || name.equals("javax.net.ssl")
                                                     || name.equals(BASE)
                                                     || name.equals(API));
                                     events.add(new SimpleConditionEvent(

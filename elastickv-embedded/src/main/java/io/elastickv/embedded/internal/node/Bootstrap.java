@@ -86,13 +86,14 @@ final class Bootstrap {
         LOG.info(
                 "node {} serves at {}: cluster {}, members {}, {} shards, {}",
                 config.name(),
-                channel.localAddress(),
+                channel.localAddress() + (config.network().tls() == null ? "" : " with TLS"),
                 formed.clusterIdText(),
                 formed.members().stream().map(Member::name).toList(),
                 known.shards().size(),
-                config.storageless()
+                storage == null
                         ? "no data here"
-                        : "data in " + config.storage().dataDirectory());
+                        : "data in " + config.storage().dataDirectory() + ", "
+                                + storage.memory().describe());
     }
 
     /** Returns the catalog as far as it is known before others are heard. */
@@ -131,9 +132,7 @@ final class Bootstrap {
         membership.identities().formed(formed);
         channel.setClusterId(formed.clusterId());
         for (Member member : formed.members()) {
-            if (!member.name().equals(config.name())) {
-                channel.learnPeer(member.name(), new PeerAddress(member.host(), member.port()));
-            }
+            channel.learnPeer(member.name(), new PeerAddress(member.host(), member.port()));
         }
         peers.layout(formed);
     }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.Backups;
+import io.elastickv.api.CallMetrics;
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterView;
@@ -8,7 +9,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NodeMetrics;
 import io.elastickv.embedded.internal.backup.BackupService;
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.Callbacks;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.InterruptFlag;
@@ -112,7 +113,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         this.threads = new NodeThreads(config.name(), groups::areQuiescent);
         this.callbacks = new Callbacks(config, threads);
 
-        this.channel = new ClusterChannel(ClusterEntry.channel(config, directory), this);
+        this.channel = new ClusterChannel(ClusterEntry.channel(config, directory, version), this);
         this.router = new Router(
                 config.name(),
                 channel.rpc(),
@@ -249,7 +250,10 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 REPAIR_MILLIS, () -> membership.repair(placement.catalog().state()));
         threads.every(EXPIRY_MILLIS, () -> router.expireWaiting(System.nanoTime(), entry::problem));
         if (storage != null) {
-            storage.begin(backups::claims, this::failNode);
+            storage.begin(backups::claims, this::failNode, full -> {
+                router.fullNodes().set(name(), full);
+                tellStatus();
+            });
         }
         threads.startPeriodicTasks();
     }
@@ -317,6 +321,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
             events.fire(new ClusterEvent.NodeReachable(peer));
         } else {
             clock.lost(peer);
+            router.fullNodes().set(peer, false);
             leaders.peerLost(peer);
             events.fire(new ClusterEvent.NodeUnreachable(peer));
         }
@@ -326,7 +331,23 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     public void strangerHeard(PeerAddress stranger) {
         OtherClusters others = otherClusters;
         if (others != null && lifecycle.isOpen()) {
-            threads.control(() -> threads.acting().execute(() -> others.heard(stranger, entry.hello())));
+            threads.control(() -> threads.acting()
+                    .execute(() ->
+                            others.heard(stranger, channel.discovered().others().contains(stranger), entry.hello())));
+        }
+    }
+
+    /** Of two processes with copies of one directory, the one that has moved gives way. */
+    @Override
+    public void twinHeard(PeerAddress twin) {
+        ClusterLayout layout = membership.layout();
+        if (layout != null
+                && layout.member(name())
+                        .filter(self -> !self.isAt(channel.localAddress()))
+                        .isPresent()) {
+            refuse("node " + name() + " runs at " + twin
+                    + ", and this directory is a copy of its own. To move a node stop it first;"
+                    + " a new node needs another name and an empty directory");
         }
     }
 
@@ -408,12 +429,19 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     }
 
     @Override
+    public CallMetrics callMetrics() {
+        return router.metrics();
+    }
+
+    @Override
     public void awaitReady(Duration timeout) {
-        lifecycle.awaitReady(
-                timeout,
-                entry::problem,
-                () -> membership.hindrance(
-                        view.shards(), placement.catalog().state().revision()));
+        lifecycle.awaitReady(timeout, entry::problem, this::hindrance);
+    }
+
+    private @Nullable String hindrance() {
+        String hindrance =
+                membership.hindrance(view.shards(), placement.catalog().state().revision());
+        return hindrance == null ? null : entry.withRefusals(hindrance);
     }
 
     /** What the node's checkpoints and state transfers did; null if it keeps no data. */

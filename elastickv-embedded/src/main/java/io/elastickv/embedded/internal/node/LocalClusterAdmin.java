@@ -5,8 +5,10 @@ import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.LostMajority;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.UpgradeStatus;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
@@ -26,6 +28,7 @@ final class LocalClusterAdmin implements ClusterAdmin {
 
     private final NodeConfig config;
     private final Router router;
+    private final Peers peers;
     private final PlacementView placement;
     private final ControlProtocol control;
     private final LostMajorities majorities;
@@ -34,6 +37,7 @@ final class LocalClusterAdmin implements ClusterAdmin {
             NodeContext context, PlacementView placement, ControlProtocol control, LostMajorities majorities) {
         this.config = context.config();
         this.router = context.router();
+        this.peers = context.peers();
         this.placement = placement;
         this.control = control;
         this.majorities = majorities;
@@ -118,6 +122,21 @@ final class LocalClusterAdmin implements ClusterAdmin {
     public List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
         openTable();
         return majorities.goOnWithout(lostNodes, deadline(timeout));
+    }
+
+    @Override
+    public UpgradeStatus upgradeStatus(Duration timeout) {
+        return placement.upgradeStatus(peers, config.consensus().maxVersion(), timeout);
+    }
+
+    @Override
+    public void holdUpgrade(Duration timeout) {
+        placement.holdUpgrade(true, timeout);
+    }
+
+    @Override
+    public void resumeUpgrade(Duration timeout) {
+        placement.holdUpgrade(false, timeout);
     }
 
     private void change(int shardId, boolean add, String target, Duration timeout) {

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.NodeMetrics;
+import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
@@ -39,6 +40,7 @@ import java.util.function.IntPredicate;
 /** The parts that only a node with storage has: directory, log, replicas and checkpoints. Thread-safe. */
 public final class NodeStorage implements AutoCloseable {
 
+    private static final long MEMORY_MILLIS = 100;
     private static final long REPAIR_MILLIS = 200;
     private static final long DEFENCE_MILLIS = 500;
 
@@ -48,6 +50,7 @@ public final class NodeStorage implements AutoCloseable {
     private final Map<Integer, ShardHost> hosts;
     private final NodeThreads threads;
     private final SplitOffs splitOffs;
+    private final MemoryGuard memory;
     private final NodeCheckpoints checkpoints;
     private final LocalReplicas replicas;
     private final RaftDiagnostics diagnostics;
@@ -73,6 +76,7 @@ public final class NodeStorage implements AutoCloseable {
         this.hosts = context.hosts();
         this.threads = context.threads();
         this.diagnostics = new RaftDiagnostics(self, channel);
+        this.memory = MemoryGuard.of(self, config.engine(), config.storage().memoryLimit());
         this.splitOffs = new SplitOffs();
         splitOffs.onSplit(new SplitListener() {
             @Override
@@ -115,6 +119,10 @@ public final class NodeStorage implements AutoCloseable {
 
     RaftDiagnostics diagnostics() {
         return diagnostics;
+    }
+
+    MemoryGuard memory() {
+        return memory;
     }
 
     NodeDirectory directory() {
@@ -169,8 +177,14 @@ public final class NodeStorage implements AutoCloseable {
      *
      * @param spared the groups of which others need the checkpoints as they are
      * @param lost told why, if the directory is this node's no more
+     * @param full told when the memory becomes full, and when it has room again
      */
-    void begin(IntPredicate spared, Consumer<String> lost) {
+    void begin(IntPredicate spared, Consumer<String> lost, Consumer<Boolean> full) {
+        threads.everyUnlessIdle(MEMORY_MILLIS, () -> {
+            if (memory.poll()) {
+                full.accept(memory.isFull());
+            }
+        });
         checkpoints.spare(spared);
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, checkpoints::poll);
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, replicas::lookAfterSplits);

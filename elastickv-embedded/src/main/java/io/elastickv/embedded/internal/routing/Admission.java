@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.api.CallMetrics;
 import io.elastickv.api.OverloadedException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,8 @@ final class Admission {
     private final long maxBytes;
     private final AtomicInteger operations = new AtomicInteger();
     private final AtomicLong bytes = new AtomicLong();
+    private final LongAdder begun = new LongAdder();
+    private final LongAdder retries = new LongAdder();
     private final AtomicInteger patientOperations = new AtomicInteger();
     private final ByteBound sending = new ByteBound(MemoryLimits.HERE.sendingBytes());
 
@@ -182,6 +186,14 @@ final class Admission {
             sending.giveBack(write.sendingBytes);
             write.sendingBytes = 0;
         }
+    }
+
+    void countAttempt(boolean first) {
+        (first ? begun : retries).increment();
+    }
+
+    CallMetrics metrics() {
+        return new CallMetrics(begun.sum(), retries.sum(), operations.get());
     }
 
     int maxOperations() {

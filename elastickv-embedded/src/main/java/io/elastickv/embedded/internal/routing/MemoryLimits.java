@@ -75,6 +75,11 @@ public record MemoryLimits(
         return Math.min(chosen, most);
     }
 
+    /** What stored entries may take of a heap. */
+    public static long heapDataBytes(long heapBytes) {
+        return Math.max(LEAST_FREE_BYTES, heapBytes - OWN_BYTES) / 10 * 7;
+    }
+
     static long mostPendingBytes(long heapBytes) {
         return Math.max(LEAST_FREE_BYTES, heapBytes - OWN_BYTES) / 4;
     }

@@ -19,6 +19,7 @@ import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -263,7 +264,7 @@ final class MultiKeyCalls {
                         done.applied(),
                         done.results().stream().map(ApiMapping::toApi).toList()));
         return steps.stream().anyMatch(Command.IncrementOrCreate.class::isInstance)
-                ? ShardCalls.onceUpdated(call)
+                ? ShardCalls.since(ClusterVersion.SECOND, call)
                 : call;
     }
 }

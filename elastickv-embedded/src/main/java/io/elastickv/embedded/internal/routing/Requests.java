@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -33,9 +34,9 @@ final class Requests {
         router.whenOpen(deadlineNanos, completion, start);
     }
 
-    /** See {@link Router#whenUpdated}. */
-    void whenUpdated(long deadlineNanos, Completion<?> completion, Runnable start) {
-        router.whenUpdated(deadlineNanos, completion, start);
+    /** See {@link Router#whenActive}. */
+    void whenActive(int version, long deadlineNanos, Completion<?> completion, Runnable start) {
+        router.whenActive(version, deadlineNanos, completion, start);
     }
 
     /** See {@link Router#openTable}. */
@@ -56,8 +57,14 @@ final class Requests {
 
     /** Writes to whoever owns {@code slot}; by {@link #whenOpen}. */
     void write(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
+        ShardRoute owner = openTable().ofSlot(slot);
+        OverloadedException refusal = router.fullNodes().refusal(owner, command);
+        if (refusal != null) {
+            completion.failure(refusal);
+            return;
+        }
         submit(
-                openTable().ofSlot(slot).client(),
+                owner.client(),
                 new ShardOperation.Write(slot, command, System.nanoTime(), deadlineNanos, completion),
                 bytes);
     }

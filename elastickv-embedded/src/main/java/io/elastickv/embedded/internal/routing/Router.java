@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.api.CallMetrics;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
@@ -45,18 +46,15 @@ public final class Router implements Routes {
     /** In place of what an operation holds of the admission: nothing, not even a place. */
     public static final int ALWAYS_ADMITTED = -1;
 
-    /** So long after the start a node knows what the members of its cluster understand. */
-    private static final long NEWS_NANOS = 10_000_000_000L;
-
     private final String self;
     private final Attempts.Calls calls;
     private final BiConsumer<Integer, RpcHandler> handlers;
     private final Admission admission;
     private final Backoff backoff;
+    private final FullNodes fullNodes = new FullNodes();
     private final Object lock = new Object();
     private final WaitingRoom waiting;
-    /** For what nodes of the first released version do not understand. */
-    private final WaitingRoom updates;
+    private final VersionGate versions;
 
     private final RouterServer server;
     private final List<Consumer<RouteTable>> listeners = new CopyOnWriteArrayList<>();
@@ -77,8 +75,6 @@ public final class Router implements Routes {
 
     private volatile IntConsumer staleListener = slot -> {};
     private volatile @Nullable String refusal;
-    private volatile long openedNanos;
-    private volatile boolean updated;
 
     /**
      * A router without routes.
@@ -117,7 +113,7 @@ public final class Router implements Routes {
         this.calls = calls;
         this.handlers = handlers;
         this.waiting = new WaitingRoom(self, maxOperations);
-        this.updates = new WaitingRoom(self, maxOperations);
+        this.versions = new VersionGate(self, maxOperations);
         this.backoff = backoff;
         this.admission = new Admission(maxOperations, maxBytes);
         this.server = new RouterServer(self, this, calls, MemoryLimits.HERE.forwardedBytes());
@@ -130,13 +126,14 @@ public final class Router implements Routes {
      * @param loopFor the loop on which a shard's operations run; that of the local replica if there is one
      */
     public void open(Collection<Claim> claims, IntFunction<EventLoop> loopFor) {
+        versions.opened();
         synchronized (lock) {
             this.loopFor = loopFor;
             book.learn(claims);
             publish(book.table());
         }
         server.register(handlers);
-        openedNanos = System.nanoTime();
+
         waiting.open();
     }
 
@@ -364,7 +361,7 @@ public final class Router implements Routes {
             open.addAll(retired);
         }
         waiting.close(reason);
-        updates.close(reason);
+        versions.close(reason);
         for (ShardClient client : open) {
             try {
                 client.loop().execute(() -> client.close(reason));
@@ -382,10 +379,7 @@ public final class Router implements Routes {
      */
     public void expireWaiting(long nowNanos, Supplier<String> problem) {
         waiting.expire(nowNanos, () -> "is in no cluster yet: " + problem.get());
-        updates.expire(
-                nowNanos,
-                () -> "cannot do this yet: not all nodes of the cluster run a version of Elastickv that understands"
-                        + " it, as far as is known; update them all, and start those that are down");
+        versions.expire(nowNanos);
         admission.expire(nowNanos);
     }
 
@@ -398,25 +392,14 @@ public final class Router implements Routes {
         }
     }
 
-    /** All members of the cluster understand what came after the first released version. Idempotent. */
-    public void membersUpdated() {
-        if (!updated) {
-            updated = true;
-            updates.open();
-        }
+    /** The cluster has activated this version. Idempotent. */
+    public void activated(int version) {
+        versions.activated(version);
     }
 
-    /**
-     * Runs {@code start} if all members understand what came after the first released version. In a new cluster, and
-     * after a start, it takes a moment until that is known; later, who asks for it too early is refused at once.
-     */
-    void whenUpdated(long deadlineNanos, Completion<?> completion, Runnable start) {
-        if (updated) {
-            start.run();
-        } else {
-            long known = openedNanos + NEWS_NANOS;
-            updates.enter(deadlineNanos - known < 0 ? deadlineNanos : known, completion, start);
-        }
+    /** Runs {@code start} if the cluster has activated {@code version}, see {@link VersionGate}. */
+    void whenActive(int version, long deadlineNanos, Completion<?> completion, Runnable start) {
+        versions.enter(version, deadlineNanos, completion, start);
     }
 
     /** The routes, for code that runs by {@link #whenOpen}. */
@@ -462,6 +445,14 @@ public final class Router implements Routes {
                         deadlineNanos,
                         completion),
                 bytes);
+    }
+
+    public FullNodes fullNodes() {
+        return fullNodes;
+    }
+
+    public CallMetrics metrics() {
+        return admission.metrics();
     }
 
     Admission admission() {

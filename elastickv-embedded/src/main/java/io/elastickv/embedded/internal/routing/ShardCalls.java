@@ -29,13 +29,13 @@ final class ShardCalls {
                 () -> requests.write(slot, command, bytes, deadlineNanos, expecting(type, mapped(map, completion))));
     }
 
-    /** A call whose command not every released version understands; see {@link Router#whenUpdated}. */
-    static <T> Call<T> onceUpdated(Call<T> call) {
+    /** A call whose command came with this cluster version; see {@link Router#whenActive}. */
+    static <T> Call<T> since(int version, Call<T> call) {
         return (requests, deadlineNanos, completion) -> requests.whenOpen(
                 deadlineNanos,
                 completion,
-                () -> requests.whenUpdated(
-                        deadlineNanos, completion, () -> call.start(requests, deadlineNanos, completion)));
+                () -> requests.whenActive(
+                        version, deadlineNanos, completion, () -> call.start(requests, deadlineNanos, completion)));
     }
 
     static <R extends QueryResult, T> Call<T> query(

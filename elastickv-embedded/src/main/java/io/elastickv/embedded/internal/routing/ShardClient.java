@@ -151,6 +151,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
             return;
         }
         operation.retryAtNanos = Long.MIN_VALUE;
+        admission.countAttempt(operation.attempts == 0);
         operation.attempts++;
         operation.attemptsHere++;
         operation.currentAttempt++;

@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.ExpiryRule;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -87,7 +88,8 @@ final class StoreCalls {
 
     static Call<Long> increment(Bytes key, long delta, Expiry expiryOfNew) {
         byte[] k = ApiMapping.checkKey(key);
-        return ShardCalls.onceUpdated(
+        return ShardCalls.since(
+                ClusterVersion.SECOND,
                 increment(k, delta, new Command.IncrementOrCreate(k, delta, ApiMapping.toCommand(expiryOfNew))));
     }
 

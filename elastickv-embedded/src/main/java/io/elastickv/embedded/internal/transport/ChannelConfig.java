@@ -1,16 +1,24 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.tls.TlsPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All that a {@link ClusterChannel} needs to know. Use {@link #builder}.
  *
  * @param clusterName nodes with different names do not see one another
  * @param nodeName unique in the cluster, at most 255 bytes in UTF-8
- * @param bindAddress the address to listen on, which is also the one that others use; port 0 only if storage-less
+ * @param address where others reach the node; port 0 only if storage-less
+ * @param bindAddress where it listens
  * @param seeds where other nodes are found; the own address among them does no harm
+ * @param discovery gives more such addresses, and may block or throw; null if there is none
+ * @param tls null for plain text
+ * @param version the active version of its cluster
  * @param storageless a member that keeps no data, such as a client
  * @param incarnation larger at every start of the node of this name
  * @param timeouts how patient the network is
@@ -22,8 +30,12 @@ import java.util.Objects;
 public record ChannelConfig(
         String clusterName,
         String nodeName,
+        PeerAddress address,
         PeerAddress bindAddress,
         List<PeerAddress> seeds,
+        @Nullable Callable<List<PeerAddress>> discovery,
+        @Nullable TlsPolicy tls,
+        ClusterVersion version,
         boolean storageless,
         long incarnation,
         Timeouts timeouts,
@@ -41,7 +53,7 @@ public record ChannelConfig(
     public ChannelConfig {
         Objects.requireNonNull(timeouts, "timeouts");
         Objects.requireNonNull(linkFilter, "linkFilter");
-        Objects.requireNonNull(bindAddress, "bindAddress");
+        Objects.requireNonNull(address, "address");
         if (clusterName.isBlank()) {
             throw new IllegalArgumentException("clusterName must not be empty");
         }
@@ -50,8 +62,8 @@ public record ChannelConfig(
             throw new IllegalArgumentException("nodeName '" + nodeName + "' has " + nameBytes
                     + " bytes; allowed are 1 to " + Frames.MAX_NAME_BYTES);
         }
-        if (bindAddress.port() == 0 && !storageless) {
-            throw new IllegalArgumentException("bindAddress " + bindAddress
+        if (address.port() == 0 && !storageless) {
+            throw new IllegalArgumentException("address " + address
                     + " has port 0: a node that stores data needs a port that others know; only a storage-less"
                     + " member may take any");
         }
@@ -64,8 +76,8 @@ public record ChannelConfig(
     }
 
     /** A configuration with the defaults. */
-    public static Builder builder(String clusterName, String nodeName, PeerAddress bindAddress, long incarnation) {
-        return new Builder(clusterName, nodeName, bindAddress, incarnation);
+    public static Builder builder(String clusterName, String nodeName, PeerAddress address, long incarnation) {
+        return new Builder(clusterName, nodeName, address, incarnation);
     }
 
     /**
@@ -114,24 +126,49 @@ public record ChannelConfig(
     public static final class Builder {
         private final String clusterName;
         private final String nodeName;
-        private final PeerAddress bindAddress;
+        private final PeerAddress address;
         private final long incarnation;
         private final List<PeerAddress> seeds = new ArrayList<>();
+        private PeerAddress bindAddress;
+        private @Nullable Callable<List<PeerAddress>> discovery;
+        private @Nullable TlsPolicy tls;
+        private ClusterVersion version = new ClusterVersion();
         private boolean storageless;
         private Timeouts timeouts = Timeouts.DEFAULT;
         private int maxOutboxBytesPerPeer = DEFAULT_MAX_OUTBOX_BYTES_PER_PEER;
         private int maxMessageBytes = DEFAULT_MAX_MESSAGE_BYTES;
         private LinkFilter linkFilter = LinkFilter.OPEN;
 
-        private Builder(String clusterName, String nodeName, PeerAddress bindAddress, long incarnation) {
+        private Builder(String clusterName, String nodeName, PeerAddress address, long incarnation) {
             this.clusterName = clusterName;
             this.nodeName = nodeName;
-            this.bindAddress = bindAddress;
+            this.address = address;
+            this.bindAddress = address;
             this.incarnation = incarnation;
         }
 
         public Builder seeds(List<PeerAddress> addresses) {
             seeds.addAll(addresses);
+            return this;
+        }
+
+        public Builder bindAddress(PeerAddress value) {
+            bindAddress = value;
+            return this;
+        }
+
+        public Builder discovery(@Nullable Callable<List<PeerAddress>> value) {
+            discovery = value;
+            return this;
+        }
+
+        public Builder tls(@Nullable TlsPolicy value) {
+            tls = value;
+            return this;
+        }
+
+        public Builder version(ClusterVersion value) {
+            version = value;
             return this;
         }
 
@@ -164,8 +201,12 @@ public record ChannelConfig(
             return new ChannelConfig(
                     clusterName,
                     nodeName,
+                    address,
                     bindAddress,
                     seeds,
+                    discovery,
+                    tls,
+                    version,
                     storageless,
                     incarnation,
                     timeouts,

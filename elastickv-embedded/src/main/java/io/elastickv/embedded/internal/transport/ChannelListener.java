@@ -37,4 +37,7 @@ public interface ChannelListener {
 
     /** A node of another cluster looks for somebody at this node's address. Told every now and then while it is so. */
     default void strangerHeard(PeerAddress stranger) {}
+
+    /** Another process takes part in the cluster as this node. Told with each of its frames. */
+    default void twinHeard(PeerAddress twin) {}
 }

@@ -52,7 +52,6 @@ final class ChannelStack {
     static JChannel create(
             ChannelConfig config,
             NodeTcp tcp,
-            InetAddress bindAddress,
             List<PhysicalAddress> seeds,
             Predicate<PhysicalAddress> refuses,
             BooleanSupplier viewIsComplete,
@@ -61,11 +60,16 @@ final class ChannelStack {
         ChannelConfig.Timeouts timeouts = config.timeouts();
         // TCPPING warns of port 0, which would matter only if it took other members' ports from this one: it is set
         // below.
-        tcp.setBindAddr(bindAddress).setBindPort(1).setPortRange(0);
+        tcp.setBindAddr(InetAddress.getByName(config.bindAddress().host()))
+                .setBindPort(1)
+                .setPortRange(0);
+        if (!config.bindAddress().equals(config.address())) {
+            tcp.setExternalAddr(InetAddress.getByName(config.address().host()))
+                    .setExternalPort(config.address().port());
+        }
         tcp.useVirtualThreads(false).setThreadFactory(threads);
         tcp.setBundlerType("no-bundler");
-        tcp.tcpNodelay(true).setSockConnTimeout(timeouts.connectTimeoutMillis());
-        tcp.setPeerAddrReadTimeout(1_000);
+        tcp.tcpNodelay(true);
         tcp.acceptWith(threads);
         tcp.enableSuspectEvents(true).logDetails(false);
         // The sender thread of a peer is the only one that writes to it. (With the lock, errors of flush() are

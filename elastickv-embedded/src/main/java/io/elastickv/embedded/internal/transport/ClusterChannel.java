@@ -1,6 +1,10 @@
 package io.elastickv.embedded.internal.transport;
 
-import java.net.InetAddress;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.HostNames;
+import io.elastickv.embedded.internal.handshake.Announcement;
+import io.elastickv.embedded.internal.handshake.Handshakes;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -46,6 +50,8 @@ public final class ClusterChannel implements AutoCloseable {
     private final FrameReceiver receiver;
     private final ViewTracker views;
     private final SeedLinks seedLinks;
+    private final DiscoveredLinks discovered;
+    private final Handshakes handshakes;
     private final Object lifecycle = new Object();
     private final WarningThrottle callbackWarnings = new WarningThrottle();
 
@@ -56,7 +62,7 @@ public final class ClusterChannel implements AutoCloseable {
 
     /** Does not open anything yet: see {@link #start}. */
     public ClusterChannel(ChannelConfig config, ChannelListener listener) {
-        this(config, listener, InetAddress::getByName, SeedLinks.RESOLVE_INTERVAL_NANOS);
+        this(config, listener, HostNames::lookUp, SeedLinks.RESOLVE_INTERVAL_NANOS);
     }
 
     ClusterChannel(
@@ -69,7 +75,7 @@ public final class ClusterChannel implements AutoCloseable {
                 new byte[Frames.CLUSTER_ID_BYTES], nameBytes, config.incarnation(), config.storageless());
         this.threads = new TransportThreads(config.nodeName());
         ChannelConfig.Timeouts timeouts = config.timeouts();
-        this.wires = new Wires(context, links, timeouts.connectTimeoutMillis());
+        this.wires = new Wires(context, links);
         this.monitor = new LinkMonitor(
                 context,
                 links,
@@ -79,7 +85,20 @@ public final class ClusterChannel implements AutoCloseable {
                 timeouts.unreachableAfterMillis() * 1_000_000L);
         this.views = new ViewTracker(context, links, listener);
         this.receiver = new FrameReceiver(config, listener, context, links, wires, monitor, rpc, sends);
-        this.tcp = new NodeTcp(receiver);
+        this.handshakes = new Handshakes(this::announcement, config.tls(), timeouts.connectTimeoutMillis());
+        this.tcp = new NodeTcp(receiver, handshakes);
+        this.discovered = new DiscoveredLinks(context, links, seedLinks, resolver, config.discovery());
+    }
+
+    private Announcement announcement() {
+        IpAddress own = (IpAddress) tcp.localPhysicalAddress();
+        return new Announcement(
+                ClusterVersion.CURRENT,
+                config.version().active(),
+                Announcement.Encryption.of(config.tls()),
+                config.nodeName(),
+                config.address().host(),
+                new InetSocketAddress(own.getIpAddress(), own.getPort()));
     }
 
     /**
@@ -96,8 +115,8 @@ public final class ClusterChannel implements AutoCloseable {
             List<PhysicalAddress> seeds = seedLinks.resolve(config.seeds());
             JChannel created = null;
             try {
-                InetAddress bind = InetAddress.getByName(config.bindAddress().host());
-                created = ChannelStack.create(config, tcp, bind, seeds, links::refuses, views::isComplete, threads);
+
+                created = ChannelStack.create(config, tcp, seeds, links::refuses, views::isComplete, threads);
                 created.setReceiver(views);
                 channel = created;
                 // Listens from here on; frames may arrive before connect() returns.
@@ -114,6 +133,7 @@ public final class ClusterChannel implements AutoCloseable {
             monitor.start();
             config.linkFilter().nodeStarted(config.nodeName(), localAddress());
             seedLinks.connect(created, seeds);
+            discovered.start();
             log.debug(
                     "{}: listens on {} with {} seeds, incarnation {}",
                     nodeName(),
@@ -128,8 +148,8 @@ public final class ClusterChannel implements AutoCloseable {
         PhysicalAddress physical = tcp.localPhysicalAddress();
         int port = physical instanceof IpAddress ip
                 ? ip.getPort()
-                : config.bindAddress().port();
-        return new PeerAddress(config.bindAddress().host(), port);
+                : config.address().port();
+        return new PeerAddress(config.address().host(), port);
     }
 
     /**
@@ -154,7 +174,8 @@ public final class ClusterChannel implements AutoCloseable {
      */
     public void sendGroup(String peer, int groupId, EncodedMessage message) {
         Link link = links.named(peer);
-        if (link == null || !link.isOpen()) {
+        // Until the peer has said who it is, another node may be at its address.
+        if (link == null || link.token == 0 || !link.isOpen()) {
             stats.messagesDropped.increment();
             return;
         }
@@ -238,9 +259,7 @@ public final class ClusterChannel implements AutoCloseable {
      * from when its host name is resolved.
      */
     public void learnPeer(String name, PeerAddress address) {
-        if (name.equals(config.nodeName())) {
-            return;
-        }
+
         seedLinks.learn(name, address);
     }
 
@@ -251,6 +270,16 @@ public final class ClusterChannel implements AutoCloseable {
         if (link != null) {
             link.learned = false;
         }
+    }
+
+    /** What the discovery has found. */
+    public Discovered discovered() {
+        return discovered.current();
+    }
+
+    /** Which connections were refused lately, by either end, and why. */
+    public List<String> refusals() {
+        return handshakes.refusals();
     }
 
     public TransportStats.Snapshot stats() {
@@ -291,6 +320,7 @@ public final class ClusterChannel implements AutoCloseable {
             }
 
             seedLinks.stop();
+            discovered.stop();
             sayGoodbye();
             closed = true;
             JChannel main = channel;
@@ -327,6 +357,7 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     private void stopLinks() {
+        handshakes.close();
         for (Link link : links.all()) {
             link.stop();
         }
@@ -371,7 +402,7 @@ public final class ClusterChannel implements AutoCloseable {
         if (link == null && peer.equals(config.nodeName()) && tcp.localPhysicalAddress() instanceof IpAddress own) {
             return closed ? null : links.to(own);
         }
-        return closed ? null : link;
+        return closed || (link != null && link.hasLeft()) ? null : link;
     }
 
     @Nullable

@@ -1,8 +1,7 @@
 package io.elastickv.embedded.internal.transport;
 
-import java.io.DataInputStream;
+import io.elastickv.embedded.internal.handshake.PeerSocket;
 import java.io.IOException;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import org.jgroups.blocks.cs.Connection;
 import org.jgroups.stack.IpAddress;
@@ -101,8 +100,8 @@ final class FrameReceiver implements NodeTcp.Listener {
     }
 
     @Override
-    public void greeted(Socket socket, DataInputStream in) throws IOException {
-        wires.accept(socket, in);
+    public void greeted(PeerSocket socket) throws IOException {
+        wires.accept(socket);
     }
 
     @Override
@@ -136,8 +135,8 @@ final class FrameReceiver implements NodeTcp.Listener {
         }
     }
 
-    private void take(Link link, byte[] bytes, int length) {
-        IpAddress from = link.address;
+    private void take(Link arrivedOver, byte[] bytes, int length) {
+        IpAddress from = arrivedOver.address;
         context.stats().framesReceived.increment();
         context.stats().bytesReceived.add(length);
         ByteBuffer in = ByteBuffer.wrap(bytes, 0, length).asReadOnlyBuffer();
@@ -159,8 +158,12 @@ final class FrameReceiver implements NodeTcp.Listener {
                         from,
                         clusterIdText(received.clusterHigh(), received.clusterLow()),
                         clusterIdText(clusterId.high(), clusterId.low()));
-                listener.strangerHeard(link.peerAddress);
+                listener.strangerHeard(arrivedOver.peerAddress);
             }
+            return;
+        }
+        Link link = links.ofSender(arrivedOver, received, bytes);
+        if (link == null) {
             return;
         }
         LinkTable.Sender sender = links.identify(link, received, bytes);
@@ -170,6 +173,13 @@ final class FrameReceiver implements NodeTcp.Listener {
         }
         if (link.namesake && namesakeWarnings.pass(context.nanos())) {
             warnOfNamesake(link);
+        }
+        if (link.namesake
+                && context.nodeName().equals(link.name)
+                && received.incarnation() != ownIncarnation
+                && !received.storageless()
+                && (received.clusterHigh() | received.clusterLow()) != 0) {
+            listener.twinHeard(link.peerAddress);
         }
         if (sender == LinkTable.Sender.NEW) {
             link.failAll();

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.handshake.HandshakeRefusedException;
 import io.elastickv.embedded.internal.transport.Outbox.OutFrame;
 import io.elastickv.embedded.internal.transport.Outbox.Transfer;
 import io.elastickv.embedded.internal.transport.PendingCalls.Call;
@@ -42,6 +43,9 @@ final class Link {
     }
 
     static final long NEVER = -1;
+
+    /** A TLS handshake is dear, and what is refused now will be refused in a moment. */
+    private static final long REFUSED_PAUSE_NANOS = 1_000_000_000L;
 
     private static final long ERROR_PAUSE_NANOS = 100_000_000L;
 
@@ -114,6 +118,9 @@ final class Link {
     /** Told by the layers above, for the name that this link has: pinged likewise. */
     volatile boolean learned;
 
+    /** Found by the discovery: pinged likewise. */
+    volatile boolean discovered;
+
     volatile boolean inView;
     /** When the last frame came; {@link #NEVER} also if the peer is known to be gone. */
     volatile long heardNanos = NEVER;
@@ -184,6 +191,11 @@ final class Link {
     boolean isOpen() {
         long until = closedUntilNanos;
         return until == 0 || context.nanos() >= until;
+    }
+
+    /** Whether the life of the peer that was heard last has said goodbye. */
+    boolean hasLeft() {
+        return token != 0 && token == leftToken;
     }
 
     /** Something came from the peer: who sends can be reached, and may be waiting for an answer. */
@@ -465,7 +477,8 @@ final class Link {
     private void connectFailed(Exception e) {
         connection = null;
         takeFramesBack(Long.MAX_VALUE);
-        closedUntilNanos = context.nanos() + context.reconnectDelayNanos();
+        long pauseNanos = e instanceof HandshakeRefusedException ? REFUSED_PAUSE_NANOS : context.reconnectDelayNanos();
+        closedUntilNanos = context.nanos() + pauseNanos;
         if (log.isDebugEnabled()) {
             log.debug("{}: cannot connect to {}: {}", context.nodeName(), describe(), e.toString());
         }

@@ -185,7 +185,7 @@ final class LinkMonitor {
 
     private void keepAlive(Link link, long now) {
         long silence = now - Math.max(link.heardNanos, link.createdNanos);
-        boolean wanted = link.seed || link.learned || (link.inView && !link.storageless);
+        boolean wanted = link.seed || link.learned || link.discovered || (link.inView && !link.storageless);
         if (wanted) {
             if (now - link.heardNanos >= pingNanos || now - link.lastSendNanos >= pingNanos || link.heardNanos < 0) {
                 link.outbox.addStamp(Frames.PING, now);
@@ -195,6 +195,7 @@ final class LinkMonitor {
             log.debug("{}: forgets {}, silent for {} s", context.nodeName(), link, silence / 1_000_000_000L);
             links.remove(link);
             link.disconnect();
+            context.tcp().forget(link.address);
             return;
         }
         long patience = RECONNECT_AFTER_TIMEOUTS * unreachableNanos;

@@ -69,7 +69,7 @@ final class LinkTable {
     /** JGroups' view, or the catalog, says that this name is found at this link. What a frame said counts for more. */
     synchronized void suggest(String name, Link link) {
         Link known = byName.get(name);
-        if (known == link || name.equals(context.nodeName())) {
+        if (known == link || name.equals(context.nodeName()) || (link.name != null && !name.equals(link.name))) {
             return;
         }
         if (known == null || (!known.reachable && link.incarnation >= known.incarnation)) {
@@ -79,6 +79,30 @@ final class LinkTable {
                 link.name = name;
             }
         }
+    }
+
+    /**
+     * The link for the sender of a frame: a new one if the address has passed to another node. A link never changes its
+     * name, so nothing that waits in it for one node can reach the other. Null after the channel was closed.
+     */
+    @Nullable
+    Link ofSender(Link link, Frames.Header header, byte[] frame) {
+        return link.name == null || header.named(frame, link.nameBytes) ? link : replace(link);
+    }
+
+    private synchronized @Nullable Link replace(Link former) {
+        if (byAddress.get(former.address) != former) {
+            return null;
+        }
+        remove(former);
+        former.failAll();
+        Link link = create(former.address);
+        if (link != null) {
+            link.seed = former.seed;
+            link.learned = former.learned;
+            link.discovered = former.discovered;
+        }
+        return link;
     }
 
     /** What {@link #identify} found out. */
@@ -101,19 +125,20 @@ final class LinkTable {
 
     private synchronized Sender identifyChanged(Link link, Frames.Header header, byte[] frame) {
         String name = header.name(frame);
+        if (byAddress.get(link.address) != link || (link.name != null && !name.equals(link.name))) {
+            return Sender.STALE; // it was replaced or named just now
+        }
         Link known = byName.get(name);
-        Link alive = known != null && known != link && known.reachable && name.equals(known.name) ? known : null;
-        if (known == link && link.reachable && name.equals(link.name) && header.incarnation() < link.incarnation) {
+        Link alive = known != null && known != link && known.reachable ? known : null;
+        if (known == link && link.reachable && header.incarnation() < link.incarnation) {
             return Sender.STALE; // After silence it would be the next life, begun with a clock that was set back.
         }
         boolean sameProcess = alive != null && header.incarnation() == alive.incarnation;
-        String formerName = link.name;
-        boolean sameLife = name.equals(formerName) && link.incarnation == header.incarnation();
+
+        boolean sameLife = link.incarnation == header.incarnation();
         boolean firstTime = link.incarnation == Long.MIN_VALUE;
         setIdentity(link, header, name, frame);
-        if (formerName != null && !formerName.equals(name) && byName.remove(formerName, link)) {
-            findAgain(formerName);
-        }
+
         // Whoever is alive keeps its name: another process that came under it may be a mistake, and soon be refused.
         link.namesake = !sameProcess && (alive != null || (!link.self && name.equals(context.nodeName())));
         if (link.namesake || sameProcess) {
@@ -131,7 +156,7 @@ final class LinkTable {
         link.namesake = false;
     }
 
-    /** The address that had this name belongs to another node now: the node may be known at a second address. */
+    /** The link that had this name is gone: the node may be known at a second address. */
     private void findAgain(String name) {
         Link best = null;
         for (Link link : byAddress.values()) {
@@ -165,11 +190,9 @@ final class LinkTable {
 
     synchronized void remove(Link link) {
         byAddress.remove(link.address, link);
-        // Also names that only a view had for it: that of a client which was gone before it said anything here.
-        for (Map.Entry<String, Link> named : byName.entrySet()) {
-            if (named.getValue() == link && byName.remove(named.getKey(), link)) {
-                findAgain(named.getKey());
-            }
+        String name = link.name;
+        if (name != null && byName.remove(name, link)) {
+            findAgain(name);
         }
         link.stop();
     }

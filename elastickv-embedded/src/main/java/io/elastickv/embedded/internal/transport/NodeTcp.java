@@ -1,16 +1,19 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.handshake.Handshakes;
+import io.elastickv.embedded.internal.handshake.PeerSocket;
 import java.io.DataInput;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jgroups.Address;
 import org.jgroups.blocks.cs.Connection;
-import org.jgroups.blocks.cs.TcpBaseServer;
-import org.jgroups.blocks.cs.TcpConnection;
 import org.jgroups.blocks.cs.TcpServer;
 import org.jgroups.logging.Log;
 import org.jgroups.protocols.TCP;
@@ -18,9 +21,12 @@ import org.jgroups.stack.DiagnosticsHandler;
 import org.jgroups.stack.IpAddress;
 import org.jgroups.util.Bits;
 import org.jgroups.util.Util;
+import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' TCP transport, with four changes (docs/adr/0010).
+ * JGroups' TCP transport, with five changes (docs/adr/0010).
+ *
+ * <p>Connecting: each connection begins with our own handshake, see {@link Handshakes}.
  *
  * <p>Accepting: whoever connects and does not say who it is holds up nobody else, see {@link Doorkeeper}.
  *
@@ -38,6 +44,10 @@ final class NodeTcp extends TCP {
     private static final int MAX_JGROUPS_MESSAGE_BYTES = 8 << 20;
 
     private final Listener listening;
+    private final Handshakes handshakes;
+
+    /** By peer: held while it is decided which of two connections stays, but not while one is being opened. */
+    private final Map<Address, Object> locks = new ConcurrentHashMap<>();
 
     private final ThreadLocal<byte[]> readBuffers = ThreadLocal.withInitial(() -> new byte[16 << 10]);
 
@@ -58,10 +68,11 @@ final class NodeTcp extends TCP {
         void connectionClosed(IpAddress peer, Connection connection);
 
         /** Whoever connected wants a {@link Wire}, of which the greeting has been read. */
-        void greeted(Socket socket, DataInputStream in) throws IOException;
+        void greeted(PeerSocket socket) throws IOException;
     }
 
-    NodeTcp(Listener listener) {
+    NodeTcp(Listener listener, Handshakes handshakes) {
+        this.handshakes = handshakes;
         this.listening = listener;
     }
 
@@ -84,21 +95,21 @@ final class NodeTcp extends TCP {
     private void introduce(Socket socket) {
         TcpServer server = srv;
         try {
-            TcpConnection connection = new Incoming(socket, server);
-            connection.useLockToSend(server.useLockToSend());
+            PeerSocket accepted = handshakes.accept(socket);
+            byte[] first = accepted.in().readNBytes(Wires.GREETING_BYTES);
+            if (Wires.isGreeting(first)) {
+                listening.greeted(accepted);
+                return;
+            }
+            Connection connection = PeerConnection.incoming(accepted, server, first);
             Address peer = connection.peerAddress();
-            server.handleIncomingConnection(peer, connection);
+            synchronized (lockOf(peer)) {
+                server.handleIncomingConnection(peer, connection);
+            }
             if (!server.running()) {
                 // Taken after the stop had closed all connections.
                 closeAbruptly(connection);
                 server.removeConnectionIfPresent(peer, connection);
-            }
-        } catch (Greeted e) {
-            try {
-                listening.greeted(socket, e.in);
-            } catch (IOException | RuntimeException refused) {
-                log.debug("%s: %s", server.localAddress(), refused);
-                Util.close(socket);
             }
         } catch (Exception | Error e) {
             log.debug("%s: closes a connection of %s: %s", server.localAddress(), socket.getRemoteSocketAddress(), e);
@@ -106,34 +117,8 @@ final class NodeTcp extends TCP {
         }
     }
 
-    /** A connection that may turn out not to be one of JGroups. */
-    private static final class Incoming extends TcpConnection {
-        Incoming(Socket socket, TcpServer server) throws Exception {
-            super(socket, server);
-        }
-
-        @Override
-        protected Address readPeerAddress(Socket socket) throws Exception {
-            socket.setSoTimeout(((TcpBaseServer) server).peerAddressReadTimeout());
-            in.mark(Wires.GREETING_BYTES);
-            if (Wires.isGreeting(in.readNBytes(Wires.GREETING_BYTES))) {
-                throw new Greeted(in);
-            }
-            in.reset();
-            socket.setSoTimeout(0);
-            return super.readPeerAddress(socket);
-        }
-    }
-
-    /** Ends the making of a connection of JGroups. */
-    private static final class Greeted extends IOException {
-        private static final long serialVersionUID = 1L;
-        private final transient DataInputStream in;
-
-        Greeted(DataInputStream in) {
-            super("the peer wants a wire");
-            this.in = in;
-        }
+    private Object lockOf(Address peer) {
+        return locks.computeIfAbsent(peer, any -> new Object());
     }
 
     // Sender threads.
@@ -143,13 +128,54 @@ final class NodeTcp extends TCP {
         if (srv == null || !srv.running()) {
             throw new IOException("the transport is not running");
         }
-        Connection connection = srv.getConnection(to);
+        Connection existing = existing(to);
+        Connection connection = existing != null ? existing : open(to);
         if (!srv.running()) {
             // Made after the stop had closed all connections: nobody else would close it.
             drop(to, connection);
             throw new IOException("the transport is not running");
         }
         return connection;
+    }
+
+    private @Nullable Connection existing(IpAddress peer) {
+        AtomicReference<@Nullable Connection> found = new AtomicReference<>();
+        srv.forAllConnections((address, connection) -> {
+            if (address.equals(peer) && !connection.isClosed()) {
+                found.set(connection);
+            }
+        });
+        return found.get();
+    }
+
+    private Connection open(IpAddress to) throws Exception {
+        PeerSocket socket = handshake(to);
+        try {
+            synchronized (lockOf(to)) {
+                Connection meanwhile = existing(to);
+                if (meanwhile != null) {
+                    socket.close();
+                    return meanwhile;
+                }
+                Connection connection = PeerConnection.outgoing(socket, srv, to);
+                srv.replaceConnection(to, connection);
+                connection.start();
+                return connection;
+            }
+        } catch (Exception | Error e) {
+            Util.close(socket);
+            throw e;
+        }
+    }
+
+    /** A new connection that JGroups knows nothing of; blocks. */
+    PeerSocket handshake(IpAddress to) throws IOException {
+        return handshakes.connect(new InetSocketAddress(to.getIpAddress(), to.getPort()));
+    }
+
+    /** No more connections with this peer are expected. */
+    void forget(IpAddress peer) {
+        locks.remove(peer);
     }
 
     boolean isSelf(Address address) {

@@ -27,13 +27,13 @@ import org.slf4j.event.Level;
  */
 final class SeedLinks {
 
-    /** Finds out the IP address of a host; may block. */
+    /** Finds out the IP addresses of a host; may block. */
     interface Resolver {
-        InetAddress resolve(String host) throws UnknownHostException;
+        List<InetAddress> resolve(String host) throws UnknownHostException;
     }
 
     private static final Logger log = LoggerFactory.getLogger(SeedLinks.class);
-    static final long RESOLVE_INTERVAL_NANOS = 5_000_000_000L;
+    static final long RESOLVE_INTERVAL_NANOS = 2_000_000_000L;
 
     /**
      * What is at an address.
@@ -91,8 +91,12 @@ final class SeedLinks {
     /** The node is at this address, from now on; where that is may change. Connected to once its name is resolved. */
     void learn(String node, PeerAddress address) {
         IpAddress ip = known(address);
-        places.values().removeIf(other -> node.equals(other.node));
+        List<Place> former = places.values().stream()
+                .filter(other -> node.equals(other.node))
+                .toList();
+        forget(node);
         places.put(address, new Place(node, ip));
+        former.forEach(place -> release(place.ip));
         if (ip != null) {
             learn(node, ip);
         }
@@ -205,11 +209,16 @@ final class SeedLinks {
         } else {
             learn(before.node, ip);
         }
-        IpAddress left = before.ip;
+        release(before.ip);
+    }
+
+    /** Nobody is looked for at this address any more, unless another name leads there. */
+    void release(@Nullable IpAddress left) {
         if (left != null && places.values().stream().noneMatch(place -> left.equals(place.ip))) {
             Link old = links.at(left);
             if (old != null) {
                 old.seed = false;
+                old.learned = false;
             }
             changeDiscovery(seeds -> seeds.remove(left));
         }
@@ -218,7 +227,7 @@ final class SeedLinks {
     /**
      * Lets JGroups look for members there too; without that its views would not merge with those of a node that joined.
      */
-    private void addToDiscovery(IpAddress seed) {
+    void addToDiscovery(IpAddress seed) {
         changeDiscovery(seeds -> !seeds.contains(seed) && seeds.add(seed));
     }
 
@@ -242,8 +251,12 @@ final class SeedLinks {
     /** Null if the host name is not known. May block for a host name, not for an IP address. */
     private @Nullable IpAddress ipOf(PeerAddress address) {
         try {
-            // Not remembered here: InetAddress does so for as long as the machine is configured to.
-            return new IpAddress(resolver.resolve(address.host()), address.port());
+            List<InetAddress> all = resolver.resolve(address.host());
+            // A name with several addresses may give them in another order each time.
+            Place before = places.get(address);
+            return before != null && before.ip != null && all.contains(before.ip.getIpAddress())
+                    ? before.ip
+                    : new IpAddress(all.get(0), address.port());
         } catch (UnknownHostException e) {
             return null;
         }

@@ -15,7 +15,8 @@ public final class TransportException extends Exception {
     static TransportException ofStart(ChannelConfig config, Exception e) {
         if (e instanceof UnknownHostException) {
             return new TransportException(
-                    "cannot listen on " + config.bindAddress() + ": the host name is not known to this machine."
+                    "cannot listen on " + config.address() + ": the host name is not known to this machine ("
+                            + e.getMessage() + ")."
                             + " Set the node's address to a name or IP address of one of its interfaces",
                     e);
         }
@@ -25,7 +26,8 @@ public final class TransportException extends Exception {
                 return message.contains("not a valid interface")
                         ? new TransportException(
                                 "cannot listen on " + config.bindAddress() + ": this machine has no such address. Set"
-                                        + " the node's address to one of this machine's interfaces",
+                                        + " the node's address to one of this machine's interfaces"
+                                        + ", or behind NAT its bindAddress",
                                 e)
                         : new TransportException(
                                 "cannot listen on " + config.bindAddress() + ": the port is in use, or may not be used."

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.handshake.PeerSocket;
 import io.elastickv.embedded.internal.transport.Outbox.OutFrame;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,6 +26,7 @@ final class Wire {
     final Link link;
 
     private final SocketChannel channel;
+    private final @Nullable WireTls tls;
     private final WireLoop loop;
     private final LinkContext context;
 
@@ -45,9 +47,10 @@ final class Wire {
     private volatile boolean closing;
     private volatile boolean closed;
 
-    Wire(Link link, SocketChannel channel, WireLoop loop, LinkContext context) {
+    Wire(Link link, PeerSocket socket, WireLoop loop, LinkContext context) {
         this.link = link;
-        this.channel = channel;
+        this.channel = socket.socket().getChannel();
+        this.tls = socket.tls() == null ? null : new WireTls(socket.tls(), loop);
         this.loop = loop;
         this.context = context;
     }
@@ -148,10 +151,11 @@ final class Wire {
             frame = more ? null : link.outbox.takeFrame();
         }
         if (out.flip().hasRemaining()) {
-            channel.write(out);
-            if (out.hasRemaining()) {
-                unsent = new byte[out.remaining()];
-                out.get(unsent);
+            ByteBuffer bytes = tls == null ? out : tls.encrypt(out);
+            channel.write(bytes);
+            if (bytes.hasRemaining()) {
+                unsent = new byte[bytes.remaining()];
+                bytes.get(unsent);
                 unsentFrom = 0;
                 wait(true);
                 return false;
@@ -199,7 +203,7 @@ final class Wire {
     /** Gives what has arrived to the receiver; false at the end of the connection. */
     private boolean read() throws IOException {
         ByteBuffer in = loop.in().clear().put(part, 0, partLength);
-        if (channel.read(in) < 0) {
+        if ((tls == null ? channel.read(in) : tls.read(channel, in)) < 0) {
             return false;
         }
         in.flip();

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.tls.TlsSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -23,6 +24,9 @@ public final class WireLoop implements AutoCloseable {
     /** Two full frames, or many small ones. */
     private static final int OUT_BYTES = 128 << 10;
 
+    /** Takes all of {@link #OUT_BYTES} encrypted, and decrypted fits into {@link #IN_BYTES} behind part of a frame. */
+    private static final int RECORD_BYTES = OUT_BYTES + 2 * TlsSession.MAX_RECORD_BYTES;
+
     private static final long NANOS_PER_MILLI = 1_000_000L;
 
     private final FrameReceiver receiver;
@@ -31,6 +35,7 @@ public final class WireLoop implements AutoCloseable {
     private final ByteBuffer in = ByteBuffer.allocateDirect(IN_BYTES);
     private final ByteBuffer out = ByteBuffer.allocateDirect(OUT_BYTES);
     private byte[] frame = new byte[Frames.FRAME_TARGET_BYTES];
+    private @Nullable ByteBuffer records;
     private @Nullable Thread thread;
     private boolean selected;
     private volatile @Nullable Executor executor;
@@ -127,6 +132,14 @@ public final class WireLoop implements AutoCloseable {
 
     ByteBuffer in() {
         return in;
+    }
+
+    /** Room for TLS records; on the heap, where the JDK encrypts without copying. */
+    ByteBuffer records() {
+        if (records == null) {
+            records = ByteBuffer.allocate(RECORD_BYTES);
+        }
+        return records;
     }
 
     ByteBuffer out() {

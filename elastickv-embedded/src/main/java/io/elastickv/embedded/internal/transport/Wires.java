@@ -1,27 +1,24 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.handshake.PeerSocket;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.StandardSocketOptions;
-import java.nio.channels.SocketChannel;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jgroups.stack.IpAddress;
-import org.jspecify.annotations.Nullable;
+import org.jgroups.util.Util;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Makes the {@link Wire}s of a node: one to each peer that is reachable, to the port where the peer listens anyway.
  *
- * <p>Of two nodes the one with the lower address connects. It greets with {@code greeting(4) version(1) its address};
- * the other answers with the version, and frames may flow. A peer that knows no wires takes the greeting for that of a
- * stranger and closes the connection: then JGroups' connection goes on carrying everything.
+ * <p>Of two nodes the one with the lower address connects. After the handshake it greets with {@code greeting(4)
+ * version(1) its address}; the other answers with the version, and frames may flow. A peer that knows no wires takes
+ * the greeting for that of a stranger and closes the connection: then JGroups' connection goes on carrying everything.
  */
 final class Wires {
     private static final Logger log = LoggerFactory.getLogger(Wires.class);
@@ -31,17 +28,15 @@ final class Wires {
 
     static final int GREETING_BYTES = 4;
     private static final int VERSION = 1;
-    private static final int ANSWER_MILLIS = 1_000;
 
     private final LinkContext context;
     private final LinkTable links;
-    private final int connectMillis;
+
     private final List<WireLoop> loops = new CopyOnWriteArrayList<>();
 
-    Wires(LinkContext context, LinkTable links, int connectMillis) {
+    Wires(LinkContext context, LinkTable links) {
         this.context = context;
         this.links = links;
-        this.connectMillis = connectMillis;
     }
 
     /** From now on wires are made, and shared out among the loops. */
@@ -73,25 +68,21 @@ final class Wires {
 
     private void connect(Link link) {
         WireAttempts attempts = link.wireAttempts;
-        SocketChannel channel = null;
+        PeerSocket socket = null;
         try {
-            channel = SocketChannel.open();
-            channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-            Socket socket = channel.socket();
-            socket.connect(new InetSocketAddress(link.address.getIpAddress(), link.address.getPort()), connectMillis);
-            socket.setSoTimeout(ANSWER_MILLIS);
+            socket = context.tcp().handshake(link.address);
             greet(socket);
-            open(link, channel);
+            open(link, socket);
             attempts.succeeded();
         } catch (IOException | RuntimeException | Error e) {
             log.debug("{}: no wire to {}, its frames go over JGroups' connection", context.nodeName(), link, e);
-            close(channel);
+            Util.close(socket);
             attempts.failed(context.nanos());
         }
     }
 
-    private void greet(Socket socket) throws IOException {
-        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
+    private void greet(PeerSocket socket) throws IOException {
+        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(socket.out()));
         out.write(GREETING);
         out.writeByte(VERSION);
         if (!(context.tcp().localPhysicalAddress() instanceof IpAddress own)) {
@@ -99,7 +90,7 @@ final class Wires {
         }
         own.writeTo(out);
         out.flush();
-        int answer = socket.getInputStream().read();
+        int answer = socket.in().read();
         if (answer != VERSION) {
             throw new IOException("the peer knows no wires: " + answer);
         }
@@ -110,36 +101,22 @@ final class Wires {
         return Arrays.equals(first, GREETING);
     }
 
-    /**
-     * Takes a connection that began with the greeting.
-     *
-     * @param in what follows the greeting
-     */
-    void accept(Socket socket, DataInputStream in) throws IOException {
-        SocketChannel channel = socket.getChannel();
+    /** Takes a connection of which the greeting has been read. */
+    void accept(PeerSocket socket) throws IOException {
+        DataInputStream in = new DataInputStream(socket.in());
         int version = in.readUnsignedByte();
         IpAddress peer = new IpAddress();
         peer.readFrom(in);
-        Link link = loops.isEmpty() || channel == null ? null : links.to(peer);
+        Link link = loops.isEmpty() ? null : links.to(peer);
         if (link == null || version != VERSION) {
             throw new IOException("no wire of version " + version + " to " + peer + " here");
         }
-        socket.getOutputStream().write(VERSION);
-        open(link, channel);
+        socket.out().write(VERSION);
+        open(link, socket);
     }
 
-    private void open(Link link, SocketChannel channel) {
+    private void open(Link link, PeerSocket socket) {
         WireLoop loop = loops.get(Math.floorMod(link.address.hashCode(), loops.size()));
-        new Wire(link, channel, loop, context).open();
-    }
-
-    private static void close(@Nullable SocketChannel channel) {
-        try {
-            if (channel != null) {
-                channel.close();
-            }
-        } catch (IOException e) {
-            log.debug("a connection ended with an error", e);
-        }
+        new Wire(link, socket, loop, context).open();
     }
 }

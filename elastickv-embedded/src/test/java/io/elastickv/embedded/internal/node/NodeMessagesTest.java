@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol;
@@ -49,7 +49,8 @@ class NodeMessagesTest {
                         70_000,
                         new NodeStatus.Shard(-1, false, new Configuration(3, List.of("n@a"), List.of())))),
                 ClusterVersion.CURRENT,
-                9);
+                9,
+                false);
     }
 
     @Test
@@ -76,8 +77,8 @@ class NodeMessagesTest {
         Hello formed = Hello.decode(ByteBuffer.wrap(hello(LAYOUT).encode()));
         assertThat(formed.layout().toText()).isEqualTo(LAYOUT.toText());
         assertThat(NodeStatus.decode(ByteBuffer.wrap(status().encode()))).isEqualTo(status());
-        NodeStatus nothing =
-                new NodeStatus("h:1", "", false, "", 0, Map.of(), List.of(), Map.of(), ClusterVersion.CURRENT, 9);
+        NodeStatus nothing = new NodeStatus(
+                "h:1", "", false, "", 0, Map.of(), List.of(), Map.of(), ClusterVersion.CURRENT, 9, false);
         assertThat(NodeStatus.decode(ByteBuffer.wrap(nothing.encode()))).isEqualTo(nothing);
     }
 
@@ -97,8 +98,9 @@ class NodeMessagesTest {
         NodeStatus first = NodeStatus.decode(ByteBuffer.wrap(status, 0, status.length - SAID_LATER));
         assertThat(first.version()).isEqualTo(ClusterVersion.FIRST);
         assertThat(first.clockMillis()).isEqualTo(NodeStatus.NO_CLOCK);
-        assertThat(JoinProtocol.Join.decode(ByteBuffer.wrap(join, 0, join.length - Short.BYTES)))
-                .isEqualTo(new JoinProtocol.Join("n1", "ab", new PeerAddress("h", 1), "z", ClusterVersion.FIRST));
+        assertThat(JoinProtocol.Join.decode(ByteBuffer.wrap(join, 0, join.length - Short.BYTES - 1)))
+                .isEqualTo(
+                        new JoinProtocol.Join("n1", "ab", new PeerAddress("h", 1), "z", ClusterVersion.FIRST, false));
         assertThat(JoinProtocol.Join.decode(ByteBuffer.wrap(join)).version()).isEqualTo(ClusterVersion.CURRENT);
     }
 

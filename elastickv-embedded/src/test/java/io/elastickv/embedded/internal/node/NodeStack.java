@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -456,7 +456,8 @@ public final class NodeStack {
                         List.of(),
                         Map.of(),
                         ClusterVersion.CURRENT,
-                        NodeStatus.NO_CLOCK));
+                        NodeStatus.NO_CLOCK,
+                        false));
         told.put(from, news);
         reachable(from, true);
         news.shards.forEach((shard, of) -> {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.FakeSnapshots;
 import io.elastickv.embedded.internal.raft.GroupListener;
@@ -72,7 +73,7 @@ final class StoreFixture implements AutoCloseable {
     /** Gives the router its shards, of a cluster whose members all run this version. */
     StoreFixture open() {
         openWithOlderMembers();
-        router.membersUpdated();
+        router.activated(ClusterVersion.SECOND);
         return this;
     }
 

@@ -11,6 +11,7 @@ import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -83,7 +84,7 @@ class WaitingTest {
         }
         CompletableFuture<Long> waiting = store.async().increment(KEY, 1, Expiry.after(Duration.ofHours(1)));
         assertThat(waiting).isNotDone();
-        node.router.membersUpdated();
+        node.router.activated(ClusterVersion.SECOND);
         assertThat(waiting.get(10, TimeUnit.SECONDS)).isEqualTo(6);
     }
 

@@ -3,13 +3,14 @@ package io.elastickv.embedded.internal.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.reflect.Proxy;
+import java.util.Map;
 import java.util.Objects;
 import org.jgroups.stack.IpAddress;
 import org.junit.jupiter.api.Test;
 
 final class LinkTableTest {
 
-    private final NodeTcp tcp = new NodeTcp(unused(NodeTcp.Listener.class));
+    private final NodeTcp tcp = new NodeTcp(unused(NodeTcp.Listener.class), null);
 
     private final LinkContext context = (LinkContext) Proxy.newProxyInstance(
             LinkContext.class.getClassLoader(),
@@ -36,7 +37,7 @@ final class LinkTableTest {
         Link link = Objects.requireNonNull(links.to(new IpAddress("127.0.0.1", 40_000)));
         links.suggest("client-1", link);
         links.suggest("client-2", link);
-        assertThat(links.names()).hasSize(2);
+        assertThat(links.names()).extracting(Map.Entry::getKey).containsExactly("client-1");
 
         links.remove(link);
 

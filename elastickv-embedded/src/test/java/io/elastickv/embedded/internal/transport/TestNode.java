@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.FreePorts;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Queue;
@@ -22,6 +24,10 @@ final class TestNode implements ChannelListener, AutoCloseable {
     final AtomicLong groupCount = new AtomicLong();
     volatile GroupHook hook = (from, group, payload) -> {};
 
+    interface Names {
+        InetAddress resolve(String host) throws UnknownHostException;
+    }
+
     interface GroupHook {
         void message(String from, int group, ByteBuffer payload);
     }
@@ -39,9 +45,9 @@ final class TestNode implements ChannelListener, AutoCloseable {
         this.loop = wired ? new LoopThread(channel) : null;
     }
 
-    TestNode(ChannelConfig config, SeedLinks.Resolver resolver) {
+    TestNode(ChannelConfig config, Names names) {
         this.name = config.nodeName();
-        this.channel = new ClusterChannel(config, this, resolver, 100_000_000L);
+        this.channel = new ClusterChannel(config, this, host -> List.of(names.resolve(host)), 100_000_000L);
         this.loop = new LoopThread(channel);
     }
 

@@ -4,9 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.handshake.Announcement;
+import io.elastickv.embedded.internal.handshake.Handshakes;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -161,7 +165,16 @@ final class WireTest {
 
     /** Says what a node of the release with that version of the greeting would. */
     private static Socket greet(PeerAddress address, int version) throws IOException {
-        Socket socket = new Socket(address.host(), address.port());
+        Announcement self = new Announcement(
+                ClusterVersion.CURRENT,
+                ClusterVersion.FIRST,
+                Announcement.Encryption.NONE,
+                "other",
+                "127.0.0.1",
+                new InetSocketAddress("127.0.0.1", 9));
+        Socket socket = new Handshakes(() -> self, null, 1_000)
+                .connect(new InetSocketAddress(address.host(), address.port()))
+                .socket();
         socket.setSoTimeout((int) PATIENCE.toMillis());
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);

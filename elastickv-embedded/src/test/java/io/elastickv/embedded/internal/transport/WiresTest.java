@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class WiresTest {
 
     private final AtomicInteger attempts = new AtomicInteger();
-    private final NodeTcp tcp = new NodeTcp(proxy(NodeTcp.Listener.class, name -> null));
+    private final NodeTcp tcp = new NodeTcp(proxy(NodeTcp.Listener.class, name -> null), null);
 
     private final LinkContext context = proxy(LinkContext.class, name -> switch (name) {
         case "nodeName" -> "n1";
@@ -45,7 +45,7 @@ final class WiresTest {
     /** The failure detector asks for the wire: it has to go on with the other peers, and to ask again. */
     @Test
     void aThreadThatCannotBeMadeOnlyDelaysTheWire() throws Exception {
-        Wires wires = new Wires(context, new LinkTable(context), 1_000);
+        Wires wires = new Wires(context, new LinkTable(context));
         Link link = new Link(new IpAddress("127.0.0.1", 40_000), false, context);
         link.reachable = true;
         try (WireLoop loop = new WireLoop(null, wires)) {

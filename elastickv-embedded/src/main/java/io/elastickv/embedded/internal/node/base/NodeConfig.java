@@ -8,14 +8,17 @@ import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.placement.catalog.CatalogStore;
 import io.elastickv.embedded.internal.placement.driver.DriverSettings;
 import io.elastickv.embedded.internal.placement.plan.PlanSettings;
+import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,17 +40,37 @@ public record NodeConfig(
      * How the node reaches others and is reached.
      *
      * @param address where other nodes reach it
-     * @param seeds the initial members, or where to find the cluster; empty for a cluster of one
-     * @param join addresses of members of the cluster that the node joins, if it is no initial member
+     * @param bindAddress where it listens
+     * @param tls null for plain text
      * @param probePort where JGroups' probe is answered; 0 for nowhere
      * @param linkFilter what may pass the network: for tests
      */
     public record Network(
             PeerAddress address,
-            List<PeerAddress> seeds,
-            List<PeerAddress> join,
+            PeerAddress bindAddress,
+            Contacts contacts,
+            @Nullable TlsPolicy tls,
             int probePort,
             LinkFilter linkFilter) {}
+
+    /**
+     * How the node finds its cluster.
+     *
+     * @param seeds the initial members, or where to find the cluster; empty for a cluster of one
+     * @param join addresses of members of the cluster that the node joins, if it is no initial member
+     * @param discovery gives the addresses of the nodes as of now; may block
+     * @param founder the node that founds a cluster if the discovery finds none
+     */
+    public record Contacts(
+            List<PeerAddress> seeds,
+            List<PeerAddress> join,
+            @Nullable Callable<List<PeerAddress>> discovery,
+            @Nullable String founder) {
+        /** The seeds and those to join. */
+        public List<PeerAddress> listed() {
+            return Stream.concat(seeds.stream(), join.stream()).toList();
+        }
+    }
 
     /**
      * How it keeps its data.
@@ -55,6 +78,7 @@ public record NodeConfig(
      * @param dataDirectory where it keeps its data; null if it is storage-less
      * @param durability what an acknowledgement waits for
      * @param engine where values are kept in memory
+     * @param memoryLimit how many bytes the process may use; null for what the system allows
      * @param acceptMemoryLoss whether to go on although acknowledged writes may be lost with the machine's memory
      * @param segmentBytes the size of the log's files
      * @param checkpoints when checkpoints are made
@@ -64,6 +88,7 @@ public record NodeConfig(
             @Nullable Path dataDirectory,
             Durability durability,
             StorageEngine engine,
+            @Nullable Long memoryLimit,
             boolean acceptMemoryLoss,
             long segmentBytes,
             CheckpointPolicy checkpoints,
@@ -75,8 +100,9 @@ public record NodeConfig(
      * @param electionTimeout after how long without a leader an election starts
      * @param leaseReads whether leaders read under leases
      * @param eventLoops how many event loops
+     * @param maxVersion the latest cluster version that the node lets be activated
      */
-    public record Consensus(Duration electionTimeout, boolean leaseReads, int eventLoops) {}
+    public record Consensus(Duration electionTimeout, boolean leaseReads, int eventLoops, int maxVersion) {}
 
     /**
      * How the application's calls are served.

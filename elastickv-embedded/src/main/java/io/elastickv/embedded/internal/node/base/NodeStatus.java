@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.placement.catalog.Succession;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.nio.ByteBuffer;
@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *   | shards u16, each shard i32, term i64, leads u8, length u16 of the configuration | configuration
  *   | what it understands u16, {@link ClusterVersion#FIRST} if that is missing
  *   | its clock i64, in ms since 1970; may be missing
+ *   | 1 u8 if its memory is full, otherwise missing or 0
  *                                                                       (texts: u16 length, modified UTF-8)
  * </pre>
  *
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  *     without knowing of a leader
  * @param version what it understands, as {@link ClusterVersion} counts it
  * @param clockMillis the time of day by its own clock, in milliseconds since 1970; {@link #NO_CLOCK} if it does not say
+ * @param full whether it has no memory for more data
  */
 public record NodeStatus(
         String address,
@@ -46,7 +48,8 @@ public record NodeStatus(
         List<Succession> successions,
         Map<Integer, Shard> shards,
         int version,
-        long clockMillis) {
+        long clockMillis,
+        boolean full) {
 
     /** A node of the first version does not say what its clock says. */
     public static final long NO_CLOCK = Long.MIN_VALUE;
@@ -95,6 +98,9 @@ public record NodeStatus(
             }
             out.putShort(this.version);
             out.putLong(clockMillis);
+            if (full) {
+                out.putBoolean(true);
+            }
         });
     }
 
@@ -129,7 +135,8 @@ public record NodeStatus(
                     List.copyOf(successions),
                     shards,
                     understands,
-                    clockMillis);
+                    clockMillis,
+                    in.hasRemaining() && in.getBoolean());
         });
     }
 

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.api.NodeInfo;
-import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
 import java.util.ArrayList;
@@ -101,15 +100,21 @@ public final class Peers {
         return status == null ? null : status.zone();
     }
 
-    /**
-     * What {@code node} understands, as {@link ClusterVersion} counts it; the first version if it cannot be asked now.
-     */
-    public int version(String node) {
-        if (node.equals(self)) {
-            return ClusterVersion.CURRENT;
+    /** What {@code node} has said since it became reachable; null if nothing. */
+    public @Nullable NodeStatus liveStatus(String node) {
+        return liveDirectory(node) == null ? null : statuses.get(node);
+    }
+
+    /** The cluster versions that this node and those that are heard would let be activated. */
+    public Map<String, Integer> versions(int own) {
+        Map<String, Integer> versions = new TreeMap<>(Map.of(self, own));
+        for (String node : others()) {
+            NodeStatus status = liveStatus(node);
+            if (status != null) {
+                versions.put(node, status.version());
+            }
         }
-        NodeStatus status = liveDirectory(node) == null ? null : statuses.get(node);
-        return status == null ? ClusterVersion.FIRST : status.version();
+        return versions;
     }
 
     /**
@@ -124,7 +129,7 @@ public final class Peers {
 
     /** Whether {@code node} is reachable, and has said since that it leads the group. */
     public boolean leads(String node, int group) {
-        NodeStatus status = liveDirectory(node) != null ? statuses.get(node) : null;
+        NodeStatus status = liveStatus(node);
         NodeStatus.Shard shard = status == null ? null : status.shards().get(group);
         return shard != null && shard.leads();
     }
@@ -146,7 +151,7 @@ public final class Peers {
         if (known != null) {
             for (Member member : known.members()) {
                 String name = member.name();
-                NodeStatus status = liveDirectory(name) == null ? null : statuses.get(name);
+                NodeStatus status = liveStatus(name);
                 if (!name.equals(self) && (status == null || status.catalogRevision() > revision)) {
                     unheard.add(name);
                 }
@@ -209,6 +214,11 @@ public final class Peers {
         boolean up = reachable.contains(name);
         Map<String, String> attributes =
                 up && status != null ? Collections.unmodifiableMap(status.attributes()) : Map.of();
-        return new NodeInfo(name, address, member, up ? NodeInfo.State.UP : NodeInfo.State.DOWN, attributes);
+        return new NodeInfo(
+                name,
+                up && status != null ? status.address() : address,
+                member,
+                up ? NodeInfo.State.UP : NodeInfo.State.DOWN,
+                attributes);
     }
 }

@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.PieceParts;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.transport.RpcCallback;

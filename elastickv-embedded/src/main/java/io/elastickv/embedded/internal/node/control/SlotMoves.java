@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandLimits;
@@ -10,6 +9,7 @@ import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.ShardStateMachine.Ownership;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.directory;
 
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.files.DirectoryLock;
 import io.elastickv.embedded.internal.files.DirectoryLostException;
 import io.elastickv.embedded.internal.files.NodeFiles;
@@ -54,16 +55,18 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
     private final NodeFiles files;
     private final String nodeId;
     private final long incarnation;
+    private int savedVersion;
     private int replicasFormat = HeldReplicas.VERSION;
     private @Nullable HeldReplicas lastSaved;
 
-    private NodeDirectory(Path directory, String name, DirectoryLock lock, String nodeId, long incarnation) {
+    private NodeDirectory(Path directory, String name, DirectoryLock lock, Identity identity, int version) {
         this.directory = directory;
         this.name = name;
         this.lock = lock;
         this.files = lock.guard(NodeFiles.system());
-        this.nodeId = nodeId;
-        this.incarnation = incarnation;
+        this.nodeId = identity.nodeId;
+        this.incarnation = identity.incarnation;
+        this.savedVersion = version;
     }
 
     /**
@@ -82,10 +85,11 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                         + ": in use by another node; stop that one or give this node a directory of its own");
             }
             putAside(directory);
+            int version = VersionFile.check(directory);
             Identity identity = loadIdentity(directory, nodeName);
             lock.mark(directory.resolve(IDENTITY), identity.text);
             checkLog(directory);
-            return new NodeDirectory(directory, nodeName, lock, identity.nodeId, identity.incarnation);
+            return new NodeDirectory(directory, nodeName, lock, identity, version);
         } catch (IOException e) {
             closeQuietly(lock);
             throw new IllegalStateException(
@@ -99,6 +103,11 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         }
     }
 
+    /** Whether the node of this directory has been in a cluster. */
+    public static boolean hasCluster(Path directory) {
+        return Files.exists(directory.resolve(LAYOUT));
+    }
+
     /** Puts aside what there is of a cluster that the node has left, or after a crash the rest of it. */
     private static void putAside(Path directory) throws IOException {
         Path leaving = directory.resolve(LEAVING);
@@ -109,7 +118,8 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         Path aside = directory.resolve(LEFT + cluster.substring(cluster.indexOf('=') + 1));
         NodeFiles files = NodeFiles.system();
         files.createDirectories(aside);
-        for (String name : List.of(IDENTITY, LAYOUT, HeldReplicas.FILE, CatalogFile.FILE, WAL, CHECKPOINTS)) {
+        for (String name :
+                List.of(IDENTITY, LAYOUT, HeldReplicas.FILE, CatalogFile.FILE, VersionFile.FILE, WAL, CHECKPOINTS)) {
             if (Files.exists(directory.resolve(name))) {
                 files.move(directory.resolve(name), aside.resolve(name));
             }
@@ -337,16 +347,20 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
     }
 
     /**
-     * From now on the first release refuses this directory by the format of a file, and says what to do. Otherwise it
-     * would stop at the first command that it does not know, and name only its type.
+     * From now on a library that does not understand this cluster version refuses the directory, and says what to do.
+     * Otherwise it would stop at the first command that it does not know, and name only its type.
      */
-    public synchronized void refuseFirstRelease() {
-        if (replicasFormat == HeldReplicas.NEWEST_VERSION || lastSaved == null) {
-            return;
-        }
+    public synchronized void requireVersion(int version) {
         try {
-            save(HeldReplicas.FILE, lastSaved.toText(HeldReplicas.NEWEST_VERSION));
-            replicasFormat = HeldReplicas.NEWEST_VERSION;
+            if (version > savedVersion) {
+                save(VersionFile.FILE, VersionFile.text(version));
+                savedVersion = version;
+            }
+            // The first release does not know that file, but it checks the format of this one.
+            if (version > ClusterVersion.FIRST && replicasFormat != HeldReplicas.NEWEST_VERSION && lastSaved != null) {
+                save(HeldReplicas.FILE, lastSaved.toText(HeldReplicas.NEWEST_VERSION));
+                replicasFormat = HeldReplicas.NEWEST_VERSION;
+            }
         } catch (UncheckedIOException e) {
             LOG.debug("dataDirectory = {}: its format is raised with the next change of the catalog", directory, e);
         }

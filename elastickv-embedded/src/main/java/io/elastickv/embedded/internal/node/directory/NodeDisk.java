@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.node.directory;
 
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
-import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.raft.log.Durability;
 import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -49,7 +48,7 @@ public record NodeDisk(
                     LeaseMark.LONGEST_LEASE_NANOS);
             ClusterLayout layout = directory.layout();
             if (layout != null) {
-                checkAddress(config, layout);
+
                 checkCluster(config, layout);
             }
             return new NodeDisk(
@@ -69,22 +68,14 @@ public record NodeDisk(
         }
     }
 
-    private static void checkAddress(NodeConfig config, ClusterLayout layout) {
-        Member self = layout.member(config.name()).orElseThrow();
-        boolean alone = layout.members().size() == 1;
-        if (!alone && !self.isAt(config.network().address())) {
-            throw new IllegalStateException("address = " + config.network().address() + ": the cluster knows node "
-                    + self.name() + " at " + self.address() + ", and the address of a member cannot be changed yet");
-        }
-    }
-
     /** Who is told to join others, and goes on alone with an old directory, would seem to be one of them. */
     private static void checkCluster(NodeConfig config, ClusterLayout layout) {
         boolean wasAlone = layout.initialMembers().size() == 1
                 && layout.members().size() == 1
                 && layout.members().get(0).since() == 0;
-        List<PeerAddress> others = new ArrayList<>(config.network().join());
-        others.addAll(config.network().seeds());
+        List<PeerAddress> others = new ArrayList<>(config.network().contacts().listed());
+        others.removeIf(layout.members().get(0)::isAt);
+        others.removeIf(layout.initialMembers().get(0)::isAt);
         others.removeIf(config.network().address()::isSameAs);
         if (wasAlone && !others.isEmpty()) {
             throw new IllegalStateException(

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -10,6 +11,7 @@ import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.Discovered;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.TransportException;
 import java.util.ArrayList;
@@ -18,6 +20,8 @@ import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,10 +34,12 @@ public final class ClusterEntry {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterEntry.class);
     private static final long POLL_MILLIS = 100;
+    private static final int MAX_REFUSALS = 3;
     private static final long FOUNDING_PATIENCE_NANOS = 10_000_000_000L;
     private static final long COME_BACK_NANOS = 1_000_000_000L;
 
     private final NodeConfig config;
+    private final NodeConfig.Contacts contacts;
     private final @Nullable NodeDirectory directory;
     private final ClusterChannel channel;
     private final Membership membership;
@@ -42,10 +48,12 @@ public final class ClusterEntry {
     private final Greeting greeting;
     private volatile @Nullable Formation formation;
     private volatile @Nullable Joining joining;
+    private volatile @Nullable ClusterSearch search;
 
     /** Registers what it answers. */
     public ClusterEntry(NodeContext context, Membership membership) {
         this.config = context.config();
+        this.contacts = config.network().contacts();
         this.directory = context.directory();
         this.channel = context.channel();
         this.membership = membership;
@@ -72,7 +80,7 @@ public final class ClusterEntry {
                 channel.localAddress(),
                 config.placement().shards(),
                 config.placement().replicationFactor(),
-                Formation.ordered(config.network().seeds()),
+                Formation.ordered(contacts.seeds()),
                 layout);
     }
 
@@ -102,14 +110,49 @@ public final class ClusterEntry {
      * {@code entered} and {@code refused} are called on the control thread.
      */
     public void enter(Consumer<ClusterLayout> entered, Consumer<String> refused) {
-        if (!config.network().join().isEmpty()) {
+        if (!contacts.join().isEmpty()) {
             greeting.joins();
-            join(config.network().join(), entered, refused);
-        } else if (config.network().seeds().isEmpty() && directory != null) {
+            join(contacts.join(), entered, refused);
+        } else if (contacts.discovery() != null && (contacts.seeds().isEmpty() || directory == null)) {
+            search(entered, refused);
+        } else if (contacts.seeds().isEmpty() && directory != null) {
             found(entered, refused);
         } else {
-            form(config.network().seeds(), entered, refused);
+            form(contacts.seeds(), entered, refused);
         }
+    }
+
+    private void search(Consumer<ClusterLayout> entered, Consumer<String> refused) {
+        ClusterSearch way = new ClusterSearch(
+                hello(null),
+                contacts.founder(),
+                () -> discoveredAnd(contacts.seeds()),
+                this::hasLeft,
+                channel.rpc()::call,
+                found -> {
+                    if (found == null) {
+                        form(List.of(channel.localAddress()), entered, refused);
+                    } else if (directory == null) {
+                        threads.control(() -> entered.accept(found));
+                    } else {
+                        join(List.of(), entered, refused);
+                    }
+                });
+        search = way;
+        threads.soonAndWhile(POLL_MILLIS, way::poll);
+    }
+
+    private Discovered discoveredAnd(List<PeerAddress> listed) {
+        Discovered found = channel.discovered();
+        return new Discovered(
+                Stream.concat(listed.stream(), found.others().stream())
+                        .distinct()
+                        .toList(),
+                found.gap());
+    }
+
+    private boolean hasLeft(ClusterLayout layout) {
+        return directory != null && directory.hasLeft(layout);
     }
 
     private void found(Consumer<ClusterLayout> entered, Consumer<String> refused) {
@@ -146,7 +189,7 @@ public final class ClusterEntry {
                 hello(null),
                 seeds,
                 this::callers,
-                layout -> directory != null && directory.hasLeft(layout),
+                this::hasLeft,
                 channel.rpc()::call,
                 layout -> threads.control(() -> formed.accept(layout)),
                 member -> {
@@ -178,8 +221,10 @@ public final class ClusterEntry {
                         config.name(),
                         Objects.requireNonNull(directory).nodeId(),
                         channel.localAddress(),
-                        config.placement().zone()),
-                members,
+                        config.placement().zone(),
+                        ClusterVersion.CURRENT,
+                        contacts.discovery() != null),
+                () -> discoveredAnd(members).others(),
                 channel.rpc()::call,
                 layout -> threads.control(() -> joined.accept(layout)),
                 refused);
@@ -207,11 +252,15 @@ public final class ClusterEntry {
      *
      * @param directory null if the node is storage-less
      */
-    public static ChannelConfig channel(NodeConfig config, @Nullable NodeDirectory directory) {
+    public static ChannelConfig channel(NodeConfig config, @Nullable NodeDirectory directory, ClusterVersion version) {
         long incarnation = directory == null ? System.currentTimeMillis() : directory.incarnation();
         return ChannelConfig.builder(
                         "elastickv", config.name(), config.network().address(), incarnation)
                 .seeds(contacts(config, directory == null ? null : directory.layout()))
+                .bindAddress(config.network().bindAddress())
+                .discovery(config.network().contacts().discovery())
+                .tls(config.network().tls())
+                .version(version)
                 .storageless(config.storageless())
                 .linkFilter(config.network().linkFilter())
                 .maxOutboxBytesPerPeer(MemoryLimits.HERE.outboxBytes())
@@ -220,12 +269,13 @@ public final class ClusterEntry {
 
     /** Where to look for the cluster, if {@code known} is what the node's directory says of it. */
     private static List<PeerAddress> contacts(NodeConfig config, @Nullable ClusterLayout known) {
-        if (known != null) {
-            return addresses(known);
-        }
-        return config.network().join().isEmpty()
-                ? config.network().seeds()
-                : config.network().join();
+        // Both: the members may have moved, and the lists may say where to.
+        List<PeerAddress> listed = config.network().contacts().listed();
+        return known == null
+                ? listed
+                : Stream.concat(addresses(known).stream(), listed.stream())
+                        .distinct()
+                        .toList();
     }
 
     private static List<PeerAddress> addresses(ClusterLayout layout) {
@@ -236,16 +286,31 @@ public final class ClusterEntry {
 
     /** What is in the way as long as the node is in no cluster. */
     public String problem() {
+        return withRefusals(waitsFor());
+    }
+
+    /** A problem, and the refused connections that may be its cause. */
+    public String withRefusals(String problem) {
+        return Stream.concat(Stream.of(problem), channel.refusals().stream().limit(MAX_REFUSALS))
+                .collect(Collectors.joining("; "));
+    }
+
+    private String waitsFor() {
+        ClusterSearch searching = search;
         Joining way = joining;
         Formation forming = formation;
         if (way != null) {
             return "it has not joined its cluster: " + way.problem();
         }
-        return forming == null ? "it is starting" : forming.problem();
+        return forming != null ? forming.problem() : searching != null ? searching.problem() : "it is starting";
     }
 
     /** Gives up. */
     public void stop() {
+        ClusterSearch searching = search;
+        if (searching != null) {
+            searching.stop();
+        }
         Formation forming = formation;
         if (forming != null) {
             forming.stop();

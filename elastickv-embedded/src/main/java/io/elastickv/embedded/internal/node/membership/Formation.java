@@ -295,9 +295,10 @@ final class Formation {
                             + ": a node that is no initial member joins it, with join(" + from.address()
                             + ") instead of seeds. If " + from.name()
                             + " is wrong there, start it with the same seeds as this node and an empty directory");
-        } else if (!member.isAt(self.address())) {
+        } else if (!member.isAt(self.address()) && !layout.knows(self.name(), self.nodeId())) {
             finish(() -> refused.accept("address = " + self.address() + ": the cluster knows node " + self.name()
-                    + " at " + member.address() + ", and the address of a member cannot be changed yet"));
+                    + " at " + member.address() + ". A member moves with its data directory;"
+                    + " with an empty one start it there, or with a discovery instead of seeds"));
         } else if (self.nodeId().equals(layout.nodeIdOf(self.name()))) {
             finish(() -> formed.accept(layout));
         } else if (layout.knows(self.name(), self.nodeId())) {

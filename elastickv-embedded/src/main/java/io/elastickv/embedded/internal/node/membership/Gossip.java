@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.api.InvalidRequestException;
-import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.MajorityClock;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
@@ -113,8 +112,9 @@ public final class Gossip {
                 new TreeMap<>(attributes),
                 successions(),
                 told,
-                ClusterVersion.CURRENT,
-                clock.ownMillis());
+                config.consensus().maxVersion(),
+                clock.ownMillis(),
+                router.fullNodes().contains(config.name()));
     }
 
     private List<Succession> successions() {
@@ -158,6 +158,7 @@ public final class Gossip {
             return; // it is being told so
         }
         peers.heard(from, status);
+        router.fullNodes().set(from, status.full() && peers.isUp(from));
         if (!status.storageless() && status.clockMillis() != NodeStatus.NO_CLOCK) {
             clock.heard(from, status.clockMillis());
         }

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -16,6 +16,7 @@ import java.util.List;
  *
  * <pre>
  * join     version u8 = 1 | name | nodeId | address | zone | what it understands u16, 1 if that is missing
+ *          | discovers u8, 0 if that is missing
  *   answer state u8 | text: the layout in which it is a member, or why it is none
  * </pre>
  */
@@ -29,12 +30,16 @@ public final class JoinProtocol {
     /** The states of an answer, by their codes. */
     private static final List<State> STATES = List.of(State.DONE, State.REFUSED, State.LATER);
 
-    /** A request to be let in. */
-    public record Join(String name, String nodeId, PeerAddress address, String zone, int version) {
+    /**
+     * A request to be let in.
+     *
+     * @param discovers whether the node has a discovery, so that its address says nothing of who it is
+     */
+    public record Join(String name, String nodeId, PeerAddress address, String zone, int version, boolean discovers) {
 
         /** That of a node that runs this library. */
         public Join(String name, String nodeId, PeerAddress address, String zone) {
-            this(name, nodeId, address, zone, ClusterVersion.CURRENT);
+            this(name, nodeId, address, zone, ClusterVersion.CURRENT, false);
         }
 
         public byte[] encode() {
@@ -45,6 +50,7 @@ public final class JoinProtocol {
                 out.putText(address.toString());
                 out.putText(zone);
                 out.putShort(this.version);
+                out.putBoolean(discovers);
             });
         }
 
@@ -57,7 +63,8 @@ public final class JoinProtocol {
                         in.getText(),
                         PeerAddress.parse(in.getText()),
                         in.getText(),
-                        in.hasRemaining() ? in.getShort() : ClusterVersion.FIRST);
+                        in.hasRemaining() ? in.getShort() : ClusterVersion.FIRST,
+                        in.hasRemaining() && in.getBoolean());
             });
         }
     }

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +26,7 @@ final class Joining {
     private static final long REPORT_EVERY_NANOS = 5_000_000_000L;
 
     private final Join self;
-    private final List<PeerAddress> addresses;
+    private final Supplier<List<PeerAddress>> addresses;
     private final Formation.Questions questions;
     private final Consumer<ClusterLayout> joined;
     private final Consumer<String> refused;
@@ -43,12 +44,12 @@ final class Joining {
      */
     Joining(
             Join self,
-            List<PeerAddress> addresses,
+            Supplier<List<PeerAddress>> addresses,
             Formation.Questions questions,
             Consumer<ClusterLayout> joined,
             Consumer<String> refused) {
         this.self = self;
-        this.addresses = List.copyOf(addresses);
+        this.addresses = addresses;
         this.questions = questions;
         this.joined = joined;
         this.refused = refused;
@@ -60,6 +61,7 @@ final class Joining {
      * @return whether it is to be called again
      */
     boolean poll() {
+        List<PeerAddress> members = addresses.get();
         PeerAddress address;
         synchronized (this) {
             long now = System.nanoTime();
@@ -67,11 +69,11 @@ final class Joining {
                 reportAtNanos = now + REPORT_EVERY_NANOS;
                 LOG.info("node {} has not joined a cluster yet: {}", self.name(), problem);
             }
-            if (done || asking) {
+            if (done || asking || members.isEmpty()) {
                 return !done;
             }
             asking = true;
-            address = addresses.get(next++ % addresses.size());
+            address = members.get(next++ % members.size());
         }
         questions.ask(address, JoinProtocol.METHOD_JOIN, self.encode(), TIMEOUT_NANOS, new RpcCallback() {
             @Override

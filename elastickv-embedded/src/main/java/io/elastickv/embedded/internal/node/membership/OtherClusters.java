@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
@@ -64,10 +64,14 @@ public final class OtherClusters {
         enteredNanos = System.nanoTime();
     }
 
-    /** A node of another cluster looks for somebody at this node's address; blocks until it has said for whom. */
-    public void heard(PeerAddress stranger, Hello self) {
+    /**
+     * A node of another cluster looks for somebody at this node's address; blocks until it has said for whom.
+     *
+     * @param discovered whether this node's discovery names it, so that it is meant to be in the same cluster
+     */
+    public void heard(PeerAddress stranger, boolean discovered, Hello self) {
         ClusterLayout own = self.layout();
-        Hello hello = own == null ? null : ask(stranger, self, own);
+        Hello hello = own == null ? null : ask(stranger, discovered, self, own);
         ClusterLayout other = hello == null ? null : hello.layout();
         if (own == null || hello == null || other == null || !isDispensable()) {
             return;
@@ -85,14 +89,14 @@ public final class OtherClusters {
      * Whether {@code other} has a member with the name and address of this node that is in another directory, while
      * this directory has been in no cluster but the one that was founded with it.
      */
-    static boolean isMissed(Hello self, ClusterLayout own, ClusterLayout other) {
+    static boolean isMissed(Hello self, ClusterLayout own, ClusterLayout other, boolean anyAddress) {
         Member founder = own.initialMember(self.name());
         Member member = other.member(self.name()).orElse(null);
         return founder != null
                 && founder.nodeId().equals(self.nodeId())
                 && member != null
                 && !own.clusterIdText().equals(other.clusterIdText())
-                && member.isAt(self.address())
+                && (anyAddress || member.isAt(self.address()))
                 && !other.knows(self.name(), self.nodeId());
     }
 
@@ -113,12 +117,14 @@ public final class OtherClusters {
      * What {@code stranger} says if its cluster misses this node and serves; else null. What members say is dropped by
      * other clusters, so the question comes from a guest that is in none.
      */
-    private @Nullable Hello ask(PeerAddress stranger, Hello self, ClusterLayout own) {
+    private @Nullable Hello ask(PeerAddress stranger, boolean discovered, Hello self, ClusterLayout own) {
         ChannelConfig guest = ChannelConfig.builder(
                         "elastickv",
                         config.name() + "-asks-" + Long.toHexString(System.nanoTime()),
                         new PeerAddress(self.address().host(), 0),
                         System.currentTimeMillis())
+                .bindAddress(new PeerAddress(config.network().bindAddress().host(), 0))
+                .tls(config.network().tls())
                 .storageless(true)
                 .linkFilter(config.network().linkFilter())
                 .build();
@@ -132,7 +138,9 @@ public final class OtherClusters {
                             Hello::decode)
                     .get(2 * TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
             ClusterLayout other = hello.layout();
-            return other != null && isMissed(self, own, other) && isServing(channel, self, other) ? hello : null;
+            return other != null && isMissed(self, own, other, discovered) && isServing(channel, self, other)
+                    ? hello
+                    : null;
         } catch (TransportException | ExecutionException | TimeoutException e) {
             LOG.debug("node {}: {} does not say who it is", config.name(), stranger, e);
         } catch (InterruptedException e) {
@@ -157,7 +165,8 @@ public final class OtherClusters {
                         List.of(),
                         Map.of(),
                         ClusterVersion.CURRENT,
-                        NodeStatus.NO_CLOCK)
+                        NodeStatus.NO_CLOCK,
+                        false)
                 .encode();
         List<CompletableFuture<NodeStatus>> answers = other.members().stream()
                 .filter(member -> !member.isAt(self.address()))

@@ -51,7 +51,9 @@ final class AdminProtocol {
         /** What the nodes report of their loads. The body is their reports. */
         LOADS(9),
         /** Node: let it stay, if it drains. */
-        STAY(10);
+        STAY(10),
+        /** True or false. */
+        HOLD_UPGRADE(11);
 
         private final int code;
 

@@ -4,7 +4,7 @@ import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.NodeInfo;
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.directory.CatalogFile;
@@ -184,22 +184,22 @@ public final class CatalogFollower implements CatalogMirror.Listener {
             return;
         }
         peers.layout(layout);
-        for (CatalogNode node : after.nodes().values()) {
-            if (!before.nodes().containsKey(node.name())) {
-                if (before.revision() > 0) {
-                    LOG.info(
-                            "node {}: {} is a member of the cluster now, at {}",
-                            self,
-                            node.name(),
-                            node.host() + ":" + node.port());
-                }
-                if (!node.name().equals(self)) {
-                    channel.learnPeer(node.name(), new PeerAddress(node.host(), node.port()));
-                }
+        // By the layout, which after a start may be later than the catalog's copy.
+        for (Member member : layout.members()) {
+            Member known =
+                    earlier == null ? null : earlier.member(member.name()).orElse(null);
+            if (known == null || !known.address().equals(member.address())) {
+                LOG.info(
+                        "node {}: {} {} {}",
+                        self,
+                        member.name(),
+                        known == null ? "is a member of the cluster now, at" : "has moved to",
+                        member.address());
+                channel.learnPeer(member.name(), new PeerAddress(member.host(), member.port()));
             }
         }
         for (CatalogNode node : before.nodes().values()) {
-            if (!after.nodes().containsKey(node.name())) {
+            if (layout.member(node.name()).isEmpty()) {
                 LOG.info("node {}: {} is a member of the cluster no more", self, node.name());
                 channel.forgetPeer(node.name());
             }

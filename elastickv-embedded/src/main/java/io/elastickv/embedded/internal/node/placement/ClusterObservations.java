@@ -1,7 +1,8 @@
 package io.elastickv.embedded.internal.node.placement;
 
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
@@ -16,19 +17,23 @@ import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The driver's observations, taken from gossip and load reports. Thread-safe. */
 final class ClusterObservations implements Observations {
 
     private final String self;
     private final String zone;
-    private final ObservedNode.Address address;
+    private final PeerAddress address;
+    private final int maxVersion;
     private final Membership membership;
     private final Router router;
     private final Peers peers;
@@ -37,8 +42,8 @@ final class ClusterObservations implements Observations {
     ClusterObservations(NodeConfig config, Membership membership, Router router, Peers peers, Reports reports) {
         this.self = config.name();
         this.zone = config.placement().zone();
-        this.address = new ObservedNode.Address(
-                config.network().address().host(), config.network().address().port());
+        this.address = config.network().address();
+        this.maxVersion = config.consensus().maxVersion();
         this.membership = membership;
         this.router = router;
         this.peers = peers;
@@ -116,16 +121,24 @@ final class ClusterObservations implements Observations {
                                 peers.sinceMillis(name),
                                 said == null ? "" : said,
                                 reports.freeBytes(name),
-                                // A node may be started elsewhere as long as it is alone; who joins must find it there.
-                                layout.members().size() == 1 && name.equals(self) ? address : null));
+                                movedTo(member)));
             }
         }
         return nodes;
     }
 
+    private ObservedNode.@Nullable Address movedTo(Member member) {
+        NodeStatus status = peers.isUp(member.name()) ? peers.liveStatus(member.name()) : null;
+        PeerAddress now =
+                member.name().equals(self) ? address : status == null ? null : PeerAddress.parse(status.address());
+        return now == null || member.isAt(now) ? null : new ObservedNode.Address(now.host(), now.port());
+    }
+
     @Override
     public int versionOf(Set<String> nodes) {
-        return nodes.stream().mapToInt(peers::version).min().orElse(ClusterVersion.FIRST);
+        // Connected nodes without storage count as well: they would be refused afterwards.
+        Map<String, Integer> versions = peers.versions(maxVersion);
+        return versions.keySet().containsAll(nodes) ? Collections.min(versions.values()) : ClusterVersion.FIRST;
     }
 
     @Override

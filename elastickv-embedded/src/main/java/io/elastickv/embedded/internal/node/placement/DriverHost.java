@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.node.placement;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.PlanInfo;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
 import io.elastickv.embedded.internal.node.membership.CatalogMirror;
@@ -226,9 +226,16 @@ final class DriverHost implements AutoCloseable {
                 // Nodes of the first released version do not say theirs.
                 int version = given.size() > 4 ? number(given.get(4)) : ClusterVersion.FIRST;
                 yield new Request.Join(
-                        given.get(0), address.host(), address.port(), given.get(1), given.get(3), version);
+                        given.get(0),
+                        address.host(),
+                        address.port(),
+                        given.get(1),
+                        given.get(3),
+                        version,
+                        given.size() > 5 && Boolean.parseBoolean(given.get(5)));
             }
             case DRAIN -> new Request.Drain(given.get(0));
+            case HOLD_UPGRADE -> new Request.HoldUpgrade(Boolean.parseBoolean(given.get(0)));
             case STAY -> new Request.Stay(given.get(0));
             case REPLICATION -> new Request.SetReplicationFactor(number(given.get(0)));
             case AUTOMATION -> new Request.SetAutomation(Automation.valueOf(given.get(0)));

@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -37,7 +38,12 @@ final class JoinServer {
     /** Answers a node that wants to be let in; at once, the answer comes later. */
     void answer(Join join, Consumer<Answer> answer) {
         // A member that lost its directory is taken for itself, as when it comes back with the seeds.
-        Hello asMember = new Hello(join.name(), join.nodeId(), false, join.address(), 1, 1, List.of(), null);
+        ClusterLayout known = membership.layout();
+        Member former = known == null || !join.discovers()
+                ? null
+                : known.member(join.name()).orElse(null);
+        PeerAddress address = former == null ? join.address() : new PeerAddress(former.host(), former.port());
+        Hello asMember = new Hello(join.name(), join.nodeId(), false, address, 1, 1, List.of(), null);
         membership.greet(asMember, () -> blocking.execute(() -> answer.accept(answer(join))));
     }
 
@@ -55,13 +61,14 @@ final class JoinServer {
             return Answer.done(known.toText());
         }
         Member member = known.member(join.name()).orElse(null);
-        if (member != null && !member.isAt(join.address())) {
+        if (member != null && !join.discovers() && !member.isAt(join.address())) {
             return Answer.refused("there is a member named " + join.name() + " at " + member.address()
                     + ": give this node another name, or drain that one first");
         }
         if (member != null) {
             return Answer.later("the cluster knows node " + join.name()
-                    + " with another data directory, and has not noticed yet that" + " it is gone");
+                    + " with another data directory, and has not noticed yet that"
+                    + " it is gone; if that one runs, give this node another name");
         }
         Request request = new Request(
                 Kind.JOIN,
@@ -70,7 +77,8 @@ final class JoinServer {
                         join.nodeId(),
                         join.address().toString(),
                         join.zone(),
-                        Integer.toString(join.version())));
+                        Integer.toString(join.version()),
+                        Boolean.toString(join.discovers())));
         Answer answer = admin.attempt(request, System.nanoTime() + TIMEOUT_NANOS);
         if (answer == null) {
             return Answer.later("the catalog has no leader that answers");

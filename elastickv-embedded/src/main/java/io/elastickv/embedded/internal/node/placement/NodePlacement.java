@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node.placement;
 
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
@@ -85,12 +85,10 @@ public final class NodePlacement implements AutoCloseable {
         this.catalog = new CatalogMirror(self, channel.rpc(), threads::control);
         catalog.onChange((before, after) -> {
             version.raise(after.settings().version());
-            if (version.isAtLeast(ClusterVersion.SECOND)) {
-                router.membersUpdated();
-                if (directory != null) {
-                    directory.refuseFirstRelease();
-                }
+            if (directory != null) {
+                directory.requireVersion(version.active());
             }
+            router.activated(version.active());
         });
         this.follower = new CatalogFollower(context, self, membership, this::released);
         ClusterObservations observations =

@@ -8,10 +8,13 @@ import io.elastickv.api.NodeInfo;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.PlanInfo;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.UpgradeStatus;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.placement.AdminProtocol.Kind;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
+import io.elastickv.embedded.internal.placement.catalog.CatalogSettings;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation;
@@ -158,6 +161,27 @@ public final class PlacementView {
         long deadlineNanos = deadline(timeout);
         ask(Kind.AUTOMATION, deadlineNanos, automation.name());
         await(deadlineNanos, state -> automation() == automation ? true : null, () -> "it is set, but not known here");
+    }
+
+    public UpgradeStatus upgradeStatus(Peers peers, int ownVersion, Duration timeout) {
+        // A node that has just started takes the cluster for one of the first version.
+        CatalogSettings settings = await(
+                deadline(timeout),
+                state -> state.revision() > 0
+                                && peers.unheard(state.revision()).stream().noneMatch(peers::isUp)
+                        ? state.settings()
+                        : null,
+                () -> "the catalog is not known here");
+        return new UpgradeStatus(settings.version(), settings.upgradeHeld(), peers.versions(ownVersion));
+    }
+
+    public void holdUpgrade(boolean held, Duration timeout) {
+        long deadlineNanos = deadline(timeout);
+        ask(Kind.HOLD_UPGRADE, deadlineNanos, held);
+        await(
+                deadlineNanos,
+                state -> state.settings().upgradeHeld() == held ? true : null,
+                () -> "it is set, but not known here");
     }
 
     public int replicationFactor() {

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node.replica;
 
-import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.ProposalCallback;

@@ -5,7 +5,7 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 import io.elastickv.embedded.internal.placement.plan.NodeState.Lifecycle;
 import io.elastickv.embedded.internal.placement.plan.Operation;
@@ -186,6 +186,9 @@ final class CatalogCodec {
             out.putInt(settings.minShards());
             if (!first) {
                 out.putShort(settings.version());
+                if (settings.upgradeHeld()) {
+                    out.putBoolean(true);
+                }
             }
         });
     }
@@ -200,7 +203,8 @@ final class CatalogCodec {
                         in.getInt(),
                         automation(in.getByte()),
                         in.getInt(),
-                        first ? ClusterVersion.FIRST : in.getShort()));
+                        first ? ClusterVersion.FIRST : in.getShort(),
+                        !first && in.hasRemaining() && in.getBoolean()));
     }
 
     static byte[] encode(Counters counters) {

@@ -20,7 +20,7 @@ public interface Observations {
     Map<String, ObservedNode> nodes();
 
     /**
-     * What all of these nodes understand, as {@link io.elastickv.embedded.internal.command.ClusterVersion} counts it;
+     * What all of these nodes understand, as {@link io.elastickv.embedded.internal.common.ClusterVersion} counts it;
      * the first one as long as one of them is not heard.
      */
     int versionOf(Set<String> nodes);

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param sinceMillis since when it is, or is not, in milliseconds since 1970
  * @param zone the zone that it says it is in
  * @param freeBytes how much more it can store, {@link Long#MAX_VALUE} if unknown
- * @param moved where it is now; null if it cannot be elsewhere than the catalog says
+ * @param moved where it is now; null unless it is heard, and has moved
  */
 public record ObservedNode(
         boolean up,

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.placement.driver;
 
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
 import io.elastickv.embedded.internal.placement.catalog.CatalogEdit;
 import io.elastickv.embedded.internal.placement.catalog.CatalogException;
@@ -86,14 +86,18 @@ public final class PlacementDriver {
      * @throws CatalogException if the catalog could not be read or changed
      */
     public void raiseVersion(long now) throws CatalogException {
-        if (state.settings().version() >= ClusterVersion.CURRENT) {
+        if (state.settings().version() >= ClusterVersion.CURRENT
+                || state.settings().upgradeHeld()) {
             return;
         }
         load(now);
         CatalogSettings settings = state.settings();
         int common = observations.versionOf(state.nodes().keySet());
-        if (common > settings.version()) {
+        if (common > settings.version() && !settings.upgradeHeld()) {
             commit(state.edit().put(settings.withVersion(common)).toDelta(now));
+            if (settings.version() > ClusterVersion.FIRST) { // every new cluster takes that step
+                events.decided(ClusterVersion.describe(common) + " is active");
+            }
         }
     }
 
@@ -147,6 +151,8 @@ public final class PlacementDriver {
             requests.set(set);
         } else if (request instanceof Request.SetAutomation set) {
             requests.set(set);
+        } else if (request instanceof Request.HoldUpgrade hold) {
+            requests.set(hold);
         } else if (request instanceof Request.Abandon abandon) {
             id = abandon.operation();
             stepping.abandon(id, scene, edit, changes);

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.placement.driver;
 
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 
@@ -16,8 +16,18 @@ public sealed interface Request {
      * @param nodeId the identity of its data directory
      * @param zone what fails together with it; empty if nothing is said
      * @param version what it understands, as {@link ClusterVersion} counts it
+     * @param discovers whether it has a discovery: then it may have got the address that a member had before
      */
-    record Join(String name, String host, int port, String nodeId, String zone, int version) implements Request {}
+    record Join(String name, String host, int port, String nodeId, String zone, int version, boolean discovers)
+            implements Request {
+        /** Of a node without a discovery. */
+        public Join(String name, String host, int port, String nodeId, String zone, int version) {
+            this(name, host, port, nodeId, zone, version, false);
+        }
+    }
+
+    /** A later cluster version shall wait, or not any more. */
+    record HoldUpgrade(boolean held) implements Request {}
 
     /** A node shall give all it has away and leave. */
     record Drain(String node) implements Request {}

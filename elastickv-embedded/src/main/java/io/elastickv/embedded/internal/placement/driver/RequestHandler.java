@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.placement.driver;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.placement.catalog.CatalogEdit;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
@@ -178,7 +179,7 @@ final class RequestHandler {
                 throw new RefusedException("the data directory is that of node " + other.name() + ", not of "
                         + join.name() + ": start it under its name");
             }
-            if (other.host().equals(join.host()) && other.port() == join.port()) {
+            if (!join.discovers() && other.host().equals(join.host()) && other.port() == join.port()) {
                 throw new RefusedException("the address " + other.toMember().address() + " is that of node "
                         + other.name() + ": drain it first, or take another one");
             }
@@ -274,5 +275,18 @@ final class RequestHandler {
             edit.put(settings.with(set.automation()));
             decisions.add("automation is " + set.automation() + ", it was " + settings.automation());
         }
+    }
+
+    void set(Request.HoldUpgrade hold) throws RefusedException {
+        CatalogSettings settings = catalog.settings();
+        if (settings.upgradeHeld() == hold.held()) {
+            return;
+        }
+        if (settings.version() == ClusterVersion.FIRST) {
+            throw RefusedException.forNow("the cluster is still on the first release, which knows no hold:"
+                    + " start the updated nodes with maxClusterVersion(1) instead");
+        }
+        edit.put(settings.withUpgradeHeld(hold.held()));
+        decisions.add(hold.held() ? "upgrades are held" : "upgrades are held no more");
     }
 }

@@ -60,6 +60,7 @@ final class ChronicleGenerations {
     }
 
     private final GateRef gate;
+    private final StoredBytes.Account account = StoredBytes.OFF_HEAP.open();
     private final int growthFactor;
     private final int maxEntryBytes;
     private final double firstAverageKeyBytes;
@@ -127,10 +128,12 @@ final class ChronicleGenerations {
                 Data<byte[]> present = entry.value();
                 old = reader.read(present.bytes(), present.offset(), (int) present.size());
                 replaced = true;
+                account.add(value.length - present.size());
                 entry.doReplaceValue(data);
             } else {
                 context.insert(nonNull(context.absentEntry()), data);
                 newest.entries++;
+                account.add((long) key.length + value.length);
             }
         } catch (IllegalStateException | IllegalArgumentException e) {
             throw new StorageException(
@@ -165,6 +168,7 @@ final class ChronicleGenerations {
                 if (entry != null) {
                     Data<byte[]> value = entry.value();
                     removed = reader.read(value.bytes(), value.offset(), (int) value.size());
+                    account.add(-key.length - value.size());
                     entry.doRemove();
                     found = true;
                 }
@@ -303,6 +307,7 @@ final class ChronicleGenerations {
     }
 
     void close() {
+        account.clear();
         for (Generation generation : generations) {
             generation.map.close();
         }

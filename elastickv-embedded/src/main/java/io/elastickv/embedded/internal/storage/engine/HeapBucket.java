@@ -10,7 +10,11 @@ final class HeapBucket implements Bucket {
 
     private static final int KEYS_PER_STEP = 256;
 
+    /** The map's node and its place in the table, the two wrappers, and the headers of the two arrays. */
+    private static final int ENTRY_OVERHEAD_BYTES = 136;
+
     private final ConcurrentHashMap<ByteKey, StoredValue> entries;
+    private final StoredBytes.Account account = StoredBytes.HEAP.open();
 
     HeapBucket() {
         this(16);
@@ -38,7 +42,8 @@ final class HeapBucket implements Bucket {
 
     @Override
     public long put(byte[] key, byte[] value, long version, long expiresAtMillis) {
-        return expiryOf(entries.put(new ByteKey(key), new StoredValue(value, version, expiresAtMillis)));
+        account.add(bytesOf(key, value));
+        return forget(key, entries.put(new ByteKey(key), new StoredValue(value, version, expiresAtMillis)));
     }
 
     @Override
@@ -53,7 +58,7 @@ final class HeapBucket implements Bucket {
 
     @Override
     public long remove(byte[] key) {
-        return expiryOf(entries.remove(new ByteKey(key)));
+        return forget(key, entries.remove(new ByteKey(key)));
     }
 
     @Override
@@ -110,9 +115,21 @@ final class HeapBucket implements Bucket {
     @Override
     public void close() {
         entries.clear();
+        account.clear();
     }
 
     private static long expiryOf(@Nullable StoredValue entry) {
         return entry == null ? ABSENT : entry.expiresAtMillis();
+    }
+
+    private long forget(byte[] key, @Nullable StoredValue old) {
+        if (old != null) {
+            account.add(-bytesOf(key, old.value()));
+        }
+        return expiryOf(old);
+    }
+
+    private static long bytesOf(byte[] key, byte[] value) {
+        return (long) ENTRY_OVERHEAD_BYTES + key.length + value.length;
     }
 }

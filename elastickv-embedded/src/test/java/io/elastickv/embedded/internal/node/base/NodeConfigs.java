@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.base;
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.file.Path;
@@ -18,16 +19,23 @@ public final class NodeConfigs {
     public static NodeConfig of(String name, Path directory, StorageEngine storage) {
         return new NodeConfig(
                 name,
-                new NodeConfig.Network(new PeerAddress("127.0.0.1", 1), List.of(), List.of(), 0, LinkFilter.OPEN),
+                new NodeConfig.Network(
+                        new PeerAddress("127.0.0.1", 1),
+                        new PeerAddress("127.0.0.1", 1),
+                        new NodeConfig.Contacts(List.of(), List.of(), null, null),
+                        null,
+                        0,
+                        LinkFilter.OPEN),
                 new NodeConfig.Storage(
                         directory,
                         Durability.FSYNC,
                         storage,
+                        null,
                         false,
                         1 << 20,
                         CheckpointPolicy.DEFAULT,
                         NodeConfig.DEFAULT_SNAPSHOT_BYTES_PER_SECOND),
-                new NodeConfig.Consensus(Duration.ofSeconds(1), false, 1),
+                new NodeConfig.Consensus(Duration.ofSeconds(1), false, 1, ClusterVersion.CURRENT),
                 new NodeConfig.Calls(Duration.ofSeconds(1), 10, 1_000, null),
                 new NodeConfig.Placement("", 1, 1, 1_000, LoadSpreading.WHEN_SATURATED, NodeConfig.Driving.OFF, null),
                 System::currentTimeMillis);

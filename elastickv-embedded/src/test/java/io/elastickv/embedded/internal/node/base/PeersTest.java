@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node.base;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
 import java.util.List;
@@ -24,7 +24,8 @@ class PeersTest {
                 List.of(),
                 Map.of(),
                 ClusterVersion.CURRENT,
-                NodeStatus.NO_CLOCK);
+                NodeStatus.NO_CLOCK,
+                false);
     }
 
     @Test

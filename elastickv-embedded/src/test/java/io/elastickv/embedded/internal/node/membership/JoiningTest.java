@@ -24,7 +24,7 @@ class JoiningTest {
     private final List<String> outcomes = new ArrayList<>();
     private final Joining joining = new Joining(
             new Join("n9", "cd", new PeerAddress("h", 9), ""),
-            List.of(new PeerAddress("h", 1), new PeerAddress("h", 2)),
+            () -> List.of(new PeerAddress("h", 1), new PeerAddress("h", 2)),
             (address, method, payload, timeoutNanos, callback) -> {
                 assertThat(method).isEqualTo(JoinProtocol.METHOD_JOIN);
                 assertThat(Join.decode(ByteBuffer.wrap(payload)).name()).isEqualTo("n9");

@@ -19,7 +19,7 @@ class OtherClustersTest {
     }
 
     private static boolean isMissed(Member... others) {
-        return OtherClusters.isMissed(SELF, FOUNDED, layout(others));
+        return OtherClusters.isMissed(SELF, FOUNDED, layout(others), false);
     }
 
     @Test
@@ -44,7 +44,13 @@ class OtherClustersTest {
     void whoHasComeBackToItsClusterStaysThere() {
         ClusterLayout own = layout(new Member("n1", "h", 7801, "lost"), new Member("n2", "h", 7802, "id2"))
                 .succeeded("n1", "new", 1);
-        assertThat(OtherClusters.isMissed(SELF, own, layout(new Member("n1", "h", 7801, "other"))))
+        assertThat(OtherClusters.isMissed(SELF, own, layout(new Member("n1", "h", 7801, "other")), false))
                 .isFalse();
+    }
+
+    @Test
+    void withADiscoveryTheAddressSaysNothing() {
+        assertThat(OtherClusters.isMissed(SELF, FOUNDED, layout(new Member("n1", "g", 7809, "lost")), true))
+                .isTrue();
     }
 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.embedded.internal.command.ClusterVersion;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
 import io.elastickv.embedded.internal.node.placement.AdminProtocol.Kind;
@@ -38,7 +38,7 @@ class AdminMessagesTest {
                 .map(answer -> hex(JoinProtocol.encode(answer)))
                 .containsExactly("00", "01");
         assertThat(hex(JOIN.encode()))
-                .isEqualTo("01" + "00026e34" + "00026162" + "0006683a37383031" + "00027a31" + "0002");
+                .isEqualTo("01" + "00026e34" + "00026162" + "0006683a37383031" + "00027a31" + "0002" + "00");
         assertThat(hex(JoinProtocol.encode(Answer.later("é")))).isEqualTo("02" + "c3a9");
         assertThat(hex(REQUEST.encode())).isEqualTo("01" + "06" + "03" + "000137" + "00026e31" + "00026e34");
         assertThat(hex(AdminProtocol.encode(ANSWER))).isEqualTo("02" + "00026e6f" + "0102");
@@ -60,11 +60,12 @@ class AdminMessagesTest {
     @Test
     void aJoinThatDoesNotSayWhatItsNodeUnderstandsIsOfTheFirstVersion() {
         assertThat(Join.decode(ByteBuffer.wrap(firstJoin())))
-                .isEqualTo(new Join(JOIN.name(), JOIN.nodeId(), JOIN.address(), JOIN.zone(), ClusterVersion.FIRST));
+                .isEqualTo(
+                        new Join(JOIN.name(), JOIN.nodeId(), JOIN.address(), JOIN.zone(), ClusterVersion.FIRST, false));
     }
 
     private static byte[] firstJoin() {
-        return Arrays.copyOf(JOIN.encode(), JOIN.encode().length - Short.BYTES);
+        return Arrays.copyOf(JOIN.encode(), JOIN.encode().length - Short.BYTES - 1);
     }
 
     @Test

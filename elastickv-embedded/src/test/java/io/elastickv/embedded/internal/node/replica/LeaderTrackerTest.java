@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -104,6 +104,7 @@ class LeaderTrackerTest {
                 List.of(),
                 Map.of(SHARD, shard),
                 ClusterVersion.CURRENT,
-                NodeStatus.NO_CLOCK);
+                NodeStatus.NO_CLOCK,
+                false);
     }
 }

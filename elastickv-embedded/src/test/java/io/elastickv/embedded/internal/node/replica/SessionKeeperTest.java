@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.LocalCluster;
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.shard.SessionLimits;
 import java.time.Duration;
 import java.util.ArrayList;

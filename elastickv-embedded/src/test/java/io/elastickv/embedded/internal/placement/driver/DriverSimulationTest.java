@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.placement.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.command.ClusterVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.placement.catalog.CatalogException;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;

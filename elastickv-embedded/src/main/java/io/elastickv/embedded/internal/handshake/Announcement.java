@@ -1,0 +1,121 @@
+package io.elastickv.embedded.internal.handshake;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.tls.TlsPolicy;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What each end of a connection says first, in plain text. Later versions may only add fields at the end, so that any
+ * two can tell each other why they do not fit.
+ *
+ * <pre>
+ * "ekvh" | length of the rest u16 | understood u16 | active u16 | encryption u8 | node | host
+ *   | length of the IP address u8 | IP address | port u16          (texts: u16 length, modified UTF-8)
+ * </pre>
+ *
+ * @param understood the latest cluster version that the node understands
+ * @param active the version of its cluster, as far as it knows
+ * @param host its host as it was configured
+ * @param address where it is to be reached
+ */
+public record Announcement(
+        int understood, int active, Encryption encryption, String node, String host, InetSocketAddress address) {
+    static final int MAGIC = 0x656b7668;
+
+    private static final List<Encryption> ENCRYPTIONS =
+            List.of(Encryption.NONE, Encryption.OPTIONAL, Encryption.REQUIRED);
+
+    /** What a node does about TLS. */
+    public enum Encryption {
+        NONE,
+        OPTIONAL,
+        REQUIRED;
+
+        public static Encryption of(@Nullable TlsPolicy policy) {
+            return policy == null ? NONE : policy.allowsPlainText() ? OPTIONAL : REQUIRED;
+        }
+    }
+
+    /** Stands for a node of the first release, which announces nothing. */
+    static Announcement ofFirstRelease(InetSocketAddress address) {
+        return new Announcement(
+                ClusterVersion.FIRST,
+                ClusterVersion.FIRST,
+                Encryption.NONE,
+                "(of the first release)",
+                address.getHostString(),
+                address);
+    }
+
+    /** Why the two cannot talk, in the same words on both sides; null if they can. */
+    @Nullable
+    String conflictWith(Announcement other) {
+        String own = objectionTo(other);
+        return own != null ? own : other.objectionTo(this);
+    }
+
+    private @Nullable String objectionTo(Announcement other) {
+        if (encryption == Encryption.REQUIRED && other.encryption == Encryption.NONE) {
+            return "node " + node + " requires TLS, and node " + other.node
+                    + " speaks plain text: give all nodes tls(...) or the same sharedSecret(...)";
+        }
+        String older = "node " + other.node + " is on " + ClusterVersion.describe(other.understood);
+        if (other.understood < active) {
+            return older + ", and the cluster of node " + node + " has activated " + ClusterVersion.describe(active)
+                    + ", which cannot be undone: update node " + other.node;
+        }
+        if (other.understood < understood - 1) {
+            return older + " and node " + node + " on " + ClusterVersion.describe(understood)
+                    + ", more than one apart: first bring all nodes to "
+                    + ClusterVersion.describe(other.understood + 1);
+        }
+        return null;
+    }
+
+    byte[] encode() {
+        byte[] ip = address.getAddress().getAddress();
+        byte[] fields = ByteWriter.encode(out -> {
+            out.putShort(understood).putShort(active).putByte(ENCRYPTIONS.indexOf(encryption));
+            out.putText(node).putText(host).putByte(ip.length).putRaw(ip).putShort(address.getPort());
+        });
+        return ByteWriter.encode(
+                out -> out.putInt(MAGIC).putShort(fields.length).putRaw(fields));
+    }
+
+    /** Reads what follows the magic number. */
+    static Announcement read(DataInputStream stream) throws IOException {
+        byte[] fields = new byte[stream.readUnsignedShort()];
+        stream.readFully(fields);
+        try {
+            return ByteReader.decodeNext(
+                    "an announcement",
+                    ByteBuffer.wrap(fields),
+                    in -> new Announcement(
+                            in.getShort(),
+                            in.getShort(),
+                            in.getOneOf(ENCRYPTIONS),
+                            in.getText(),
+                            in.getText(),
+                            new InetSocketAddress(ip(in.getRaw(in.getByte())), in.getShort())));
+        } catch (IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private static InetAddress ip(byte[] bytes) {
+        try {
+            return InetAddress.getByAddress(bytes);
+        } catch (UnknownHostException e) {
+            throw new IllegalArgumentException("an IP address of " + bytes.length + " bytes", e);
+        }
+    }
+}

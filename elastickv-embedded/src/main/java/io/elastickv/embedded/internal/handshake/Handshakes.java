@@ -1,0 +1,227 @@
+package io.elastickv.embedded.internal.handshake;
+
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.tls.PeerCertificates;
+import io.elastickv.embedded.internal.tls.TlsPolicy;
+import io.elastickv.embedded.internal.tls.TlsSession;
+import io.elastickv.embedded.internal.tls.TlsStreams;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens and accepts the connections of a node. Both ends send an {@link Announcement}. If both have TLS its handshake
+ * follows, and then each sends a text with its objection to the other's certificate, empty if it has none.
+ *
+ * <p>A refusal ends only the connection: nobody who is not authenticated can stop a node. Thread-safe; the methods
+ * block.
+ */
+public final class Handshakes implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Handshakes.class);
+
+    /** "bela": JGroups' cookie, with which the first release begins. */
+    private static final int FIRST_RELEASE_MAGIC = 0x62656c61;
+
+    private static final int ANNOUNCEMENT_MILLIS = 2_000;
+
+    /** The first signatures of a JVM take seconds on a fraction of a processor. */
+    private static final int TLS_MILLIS = 10_000;
+
+    private final Supplier<Announcement> self;
+    private final @Nullable TlsPolicy policy;
+    private final int connectMillis;
+    private final Refusals refusals = new Refusals();
+    private final Set<Socket> opening = ConcurrentHashMap.newKeySet();
+    private volatile boolean closed;
+
+    /** @param policy null for plain text */
+    public Handshakes(Supplier<Announcement> self, @Nullable TlsPolicy policy, int connectMillis) {
+        this.self = self;
+        this.policy = policy;
+        this.connectMillis = connectMillis;
+    }
+
+    /** Connects to whoever listens there. */
+    public PeerSocket connect(InetSocketAddress to) throws IOException {
+        Announcement own = self.get();
+        try {
+            return open(to, socket -> agree(socket, own, exchange(socket, own), to));
+        } catch (HungUpException e) {
+            Announcement peer = Announcement.ofFirstRelease(to);
+            if (own.conflictWith(peer) != null) {
+                throw e;
+            }
+            return open(to, socket -> plain(socket, peer));
+        }
+    }
+
+    private interface Opening {
+        PeerSocket run(Socket socket) throws IOException;
+    }
+
+    private PeerSocket open(InetSocketAddress to, Opening handshake) throws IOException {
+        Socket socket = SocketChannel.open().socket();
+        try {
+            opening.add(socket);
+            if (closed) {
+                throw new SocketException("the node is closed");
+            }
+            socket.connect(to, connectMillis);
+            if (to.equals(socket.getLocalSocketAddress())) {
+                throw new ConnectException("Connection refused: the system has connected a free port to itself");
+            }
+            prepare(socket);
+            return handshake.run(socket);
+        } catch (IOException | RuntimeException | Error e) {
+            socket.close();
+            throw e;
+        } finally {
+            opening.remove(socket);
+        }
+    }
+
+    private static void prepare(Socket socket) throws SocketException {
+        socket.setTcpNoDelay(true);
+        socket.setSoTimeout(ANNOUNCEMENT_MILLIS);
+    }
+
+    /** The first release does that, as it knows no announcements. */
+    private static final class HungUpException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        HungUpException(IOException cause) {
+            super("the peer has closed the connection without a word", cause);
+        }
+    }
+
+    private static Announcement exchange(Socket socket, Announcement own) throws IOException {
+        socket.getOutputStream().write(own.encode());
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        try {
+            if (in.readInt() != Announcement.MAGIC) {
+                throw new IOException("no node listens there");
+            }
+        } catch (EOFException | SocketException e) {
+            throw new HungUpException(e);
+        }
+        return Announcement.read(in);
+    }
+
+    /** Answers whoever has connected. The caller closes the socket if this fails. */
+    public PeerSocket accept(Socket socket) throws IOException {
+        prepare(socket);
+        Announcement own = self.get();
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        int magic = in.readInt();
+        if (magic == FIRST_RELEASE_MAGIC) {
+            Announcement peer = Announcement.ofFirstRelease(new InetSocketAddress(socket.getInetAddress(), 0));
+            refuseIf(own.conflictWith(peer), peer);
+            InputStream again = new ByteArrayInputStream(ByteWriter.encode(out -> out.putInt(magic)));
+            return new PeerSocket(socket, peer, new SequenceInputStream(again, in), socket.getOutputStream(), null);
+        }
+        if (magic != Announcement.MAGIC) {
+            throw new IOException("it is no node");
+        }
+        Announcement peer = Announcement.read(in);
+        socket.getOutputStream().write(own.encode());
+        return agree(socket, own, peer, null);
+    }
+
+    /** @param dialed null at the end that has accepted */
+    private PeerSocket agree(Socket socket, Announcement own, Announcement peer, @Nullable InetSocketAddress dialed)
+            throws IOException {
+        refuseIf(own.conflictWith(peer), peer);
+        PeerSocket agreed = policy == null || peer.encryption() == Announcement.Encryption.NONE
+                ? plain(socket, peer)
+                : secure(socket, policy, peer, dialed);
+        refusals.accepted(peer);
+        return agreed;
+    }
+
+    private static PeerSocket plain(Socket socket, Announcement peer) throws IOException {
+        return new PeerSocket(socket, peer, socket.getInputStream(), socket.getOutputStream(), null);
+    }
+
+    private PeerSocket secure(Socket socket, TlsPolicy tls, Announcement peer, @Nullable InetSocketAddress dialed)
+            throws IOException {
+        socket.setSoTimeout(TLS_MILLIS);
+        TlsSession session;
+        try {
+            session = new TlsSession(tls.contexts().get(), dialed != null);
+        } catch (SSLException | RuntimeException e) {
+            throw refusal(peer, "this node has no SSLContext for TLS 1.3: " + e);
+        }
+        TlsStreams streams = new TlsStreams(session, socket.getInputStream(), socket.getOutputStream());
+        try {
+            streams.handshake();
+            InetAddress address = (dialed == null ? peer.address() : dialed).getAddress();
+            String objection = PeerCertificates.objection(session, tls.requiredName(), peer.host(), address);
+            new DataOutputStream(streams.output()).writeUTF(objection == null ? "" : objection);
+            String answer = new DataInputStream(streams.input()).readUTF();
+            refuseIf(objection, peer);
+            refuseIf(answer.isEmpty() ? null : "it refuses this node, as " + answer, peer);
+        } catch (SSLException e) {
+            HandshakeRefusedException refusal = refusal(peer, PeerCertificates.explain(e, session));
+            drain(socket);
+            throw refusal;
+        }
+        return new PeerSocket(socket, peer, streams.input(), streams.output(), session);
+    }
+
+    /** A socket that is closed with unread bytes is reset, and the peer might never see the alert. */
+    private static void drain(Socket socket) {
+        try {
+            socket.shutdownOutput();
+            socket.setSoTimeout(ANNOUNCEMENT_MILLIS);
+            socket.getInputStream().readNBytes(4 * TlsSession.MAX_RECORD_BYTES);
+        } catch (IOException e) {
+            LOG.debug("a refused connection ended with an error", e);
+        }
+    }
+
+    private void refuseIf(@Nullable String why, Announcement peer) throws HandshakeRefusedException {
+        if (why != null) {
+            throw refusal(peer, why);
+        }
+    }
+
+    private HandshakeRefusedException refusal(Announcement peer, String why) {
+        return refusals.add(self.get().node(), peer, why);
+    }
+
+    /** Which connections were refused lately, by either end, and why. */
+    public List<String> refusals() {
+        return refusals.recent();
+    }
+
+    /** Frees the threads that are opening connections. */
+    @Override
+    public void close() {
+        closed = true;
+        for (Socket socket : opening) {
+            try {
+                socket.close();
+            } catch (IOException e) {
+                LOG.debug("a connection ended with an error", e);
+            }
+        }
+    }
+}

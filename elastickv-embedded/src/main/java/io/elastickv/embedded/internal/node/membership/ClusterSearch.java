@@ -1,0 +1,136 @@
+package io.elastickv.embedded.internal.node.membership;
+
+import io.elastickv.embedded.internal.node.directory.Hello;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.transport.Discovered;
+import io.elastickv.embedded.internal.transport.PeerAddress;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the nodes that the discovery finds whether they are in a cluster. If none is, the founder founds one, but only
+ * after every one has said so: whoever is silent may hold the data of a cluster that the founder has forgotten.
+ * Thread-safe; the outcome is told once.
+ */
+final class ClusterSearch {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
+    private static final long TIMEOUT_NANOS = 1_000_000_000L;
+    private static final int REPORT_EVERY_POLLS = 50;
+
+    private final Hello self;
+    private final @Nullable String founder;
+    private final Supplier<Discovered> discovery;
+    private final Predicate<ClusterLayout> left;
+    private final Formation.Questions questions;
+    private final Consumer<@Nullable ClusterLayout> outcome;
+    private final Set<PeerAddress> inNoCluster = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean done = new AtomicBoolean();
+    private int polls;
+
+    /**
+     * @param left whether the node has left this cluster: it does not go back there
+     * @param outcome told the cluster that was found, or null if this node is to found one
+     */
+    ClusterSearch(
+            Hello self,
+            @Nullable String founder,
+            Supplier<Discovered> discovery,
+            Predicate<ClusterLayout> left,
+            Formation.Questions questions,
+            Consumer<@Nullable ClusterLayout> outcome) {
+        this.self = self;
+        this.founder = founder;
+        this.discovery = discovery;
+        this.left = left;
+        this.questions = questions;
+        this.outcome = outcome;
+    }
+
+    /** To be called by one thread a few times a second; returns whether again. */
+    boolean poll() {
+        if (done.get()) {
+            return false;
+        }
+        Discovered found = discovery.get();
+        inNoCluster.retainAll(found.others());
+        if (isFounder() && gap(found) == null) {
+            finish(null);
+            return false;
+        }
+        found.others().forEach(this::ask);
+        if (++polls % REPORT_EVERY_POLLS == 0) {
+            LOG.info("node {} is in no cluster yet: {}", self.name(), problem());
+        }
+        return true;
+    }
+
+    private boolean isFounder() {
+        return !self.storageless() && self.name().equals(founder);
+    }
+
+    private @Nullable String gap(Discovered found) {
+        List<PeerAddress> silent = found.others().stream()
+                .filter(other -> !inNoCluster.contains(other))
+                .toList();
+        return silent.isEmpty() ? found.gap() : "no answer from " + silent;
+    }
+
+    private void ask(PeerAddress address) {
+        questions.ask(address, Formation.METHOD_HELLO, self.asGuest().encode(), TIMEOUT_NANOS, new RpcCallback() {
+            @Override
+            public void success(ByteBuffer answer) {
+                Hello hello = Hello.decode(answer);
+                ClusterLayout layout = hello.layout();
+                if (layout != null && !left.test(layout)) {
+                    finish(layout);
+                } else if (!hello.name().equals(self.name())) { // two founders of one name would found two clusters
+                    inNoCluster.add(address);
+                }
+            }
+
+            @Override
+            public void failure(RpcFailure failure) {
+                inNoCluster.remove(address);
+            }
+        });
+    }
+
+    private void finish(@Nullable ClusterLayout found) {
+        if (done.compareAndSet(false, true)) {
+            outcome.accept(found);
+        }
+    }
+
+    /** What it waits for. */
+    String problem() {
+        Discovered found = discovery.get();
+        String gap = gap(found);
+        String seen = "no cluster was found among " + found.others() + (gap == null ? "" : "; " + gap);
+        if (self.storageless()) {
+            return seen;
+        }
+        if (isFounder()) {
+            return seen + ". It founds one when all have answered, each under a name of its own";
+        }
+        return seen
+                + (founder == null
+                        ? ". For the first start of a cluster name one node with founder(...)"
+                        : ". It waits for node " + founder + " to found one");
+    }
+
+    /** Tells nothing from now on. */
+    void stop() {
+        done.set(true);
+    }
+}

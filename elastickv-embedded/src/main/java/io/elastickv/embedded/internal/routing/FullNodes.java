@@ -1,0 +1,56 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.api.OverloadedException;
+import io.elastickv.embedded.internal.command.Command;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The nodes that have said that their memory is full. A replica cannot refuse what is committed, so writes to their
+ * shards are refused where they begin, unless they only delete. Thread-safe.
+ */
+public final class FullNodes {
+    private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
+
+    private final Set<String> full = ConcurrentHashMap.newKeySet();
+
+    public void set(String node, boolean isFull) {
+        if (isFull) {
+            full.add(node);
+        } else {
+            full.remove(node);
+        }
+    }
+
+    public boolean contains(String node) {
+        return full.contains(node);
+    }
+
+    /** Null if the command may go to the shard. */
+    @Nullable
+    OverloadedException refusal(ShardRoute shard, Command command) {
+        if (full.isEmpty() || !stores(command)) {
+            return null;
+        }
+        List<String> nodes = shard.replicas().stream().filter(full::contains).toList();
+        return nodes.isEmpty()
+                ? null
+                : new OverloadedException(
+                        "shard " + shard.id() + ": the memory of " + nodes
+                                + " is full; delete keys, give the nodes more memory, or add nodes",
+                        RETRY_AFTER);
+    }
+
+    private static boolean stores(Object command) {
+        if (command instanceof Command.AtomicBatch batch) {
+            return batch.steps().stream().anyMatch(FullNodes::stores);
+        }
+        return command instanceof Command.Put
+                || command instanceof Command.PutAll
+                || command instanceof Command.Increment
+                || command instanceof Command.IncrementOrCreate;
+    }
+}

@@ -1,0 +1,129 @@
+package io.elastickv.embedded.internal.tls;
+
+import io.elastickv.embedded.internal.common.HostNames;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** Decides whether a trusted certificate is that of the peer, and says in words why one is refused. */
+public final class PeerCertificates {
+    private static final int DNS_NAME = 2;
+    private static final int IP_ADDRESS = 7;
+
+    private PeerCertificates() {}
+
+    /**
+     * Why the peer of a session is refused; null if it is not. May ask the name service.
+     *
+     * @param host what the peer says its host is
+     * @param address where it is reached
+     */
+    public static @Nullable String objection(
+            TlsSession session, @Nullable String requiredName, String host, InetAddress address) throws IOException {
+        X509Certificate peer = session.peerCertificate();
+        // The JDK does not look at the dates of a certificate that is trusted itself.
+        String outOfDate = outOfDate(peer);
+        if (outOfDate != null) {
+            return outOfDate;
+        }
+        Set<String> names = names(peer, DNS_NAME);
+        if (requiredName != null) {
+            boolean named = names.stream().anyMatch(name -> matches(requiredName, name));
+            return named ? null : describe(peer) + " names " + names + ", but " + requiredName + " is required";
+        }
+        if (hasSameNames(peer, session.ownCertificate()) || namesHost(peer, host, address)) {
+            return null;
+        }
+        names.addAll(names(peer, IP_ADDRESS));
+        return describe(peer) + " names " + names + ", not the host " + host + " at " + address.getHostAddress()
+                + ": issue it for that host, give all nodes the same certificate, or use Tls.requireName";
+    }
+
+    /** A certificate for the whole cluster, or its successor. */
+    private static boolean hasSameNames(X509Certificate peer, @Nullable X509Certificate own) throws IOException {
+        return own != null
+                && own.getSubjectX500Principal().equals(peer.getSubjectX500Principal())
+                && names(own, DNS_NAME).equals(names(peer, DNS_NAME))
+                && names(own, IP_ADDRESS).equals(names(peer, IP_ADDRESS));
+    }
+
+    private static boolean namesHost(X509Certificate peer, String host, InetAddress address) throws IOException {
+        return names(peer, IP_ADDRESS).stream().anyMatch(ip -> leadsTo(ip, address))
+                || (names(peer, DNS_NAME).stream().anyMatch(name -> matches(name, host)) && leadsTo(host, address));
+    }
+
+    private static boolean leadsTo(String host, InetAddress address) {
+        try {
+            return HostNames.lookUp(host).contains(address);
+        } catch (UnknownHostException e) {
+            return false;
+        }
+    }
+
+    /** As in RFC 6125: a star stands for the first label. */
+    static boolean matches(String pattern, String name) {
+        int dot = name.indexOf('.');
+        return pattern.equalsIgnoreCase(name) || (dot > 0 && pattern.equalsIgnoreCase("*" + name.substring(dot)));
+    }
+
+    private static Set<String> names(X509Certificate certificate, int type) throws IOException {
+        try {
+            return Stream.ofNullable(certificate.getSubjectAlternativeNames())
+                    .flatMap(Collection::stream)
+                    .filter(name -> name.get(0).equals(type))
+                    .map(name -> name.get(1).toString())
+                    .collect(Collectors.toCollection(TreeSet::new));
+        } catch (CertificateParsingException e) {
+            throw new SSLException("the names in " + describe(certificate) + " cannot be read", e);
+        }
+    }
+
+    /** Null if it is valid now. */
+    static @Nullable String outOfDate(X509Certificate certificate) {
+        Instant from = certificate.getNotBefore().toInstant();
+        Instant until = certificate.getNotAfter().toInstant();
+        Instant now = Instant.now();
+        if (now.isAfter(until)) {
+            return describe(certificate) + " expired at " + until + ": renew it";
+        }
+        return now.isBefore(from) ? describe(certificate) + " is valid only from " + from + ": check the clocks" : null;
+    }
+
+    /** Why the handshake of a session failed. A peer that refuses sends no more than an alert. */
+    public static String explain(SSLException failure, TlsSession session) {
+        X509Certificate own = session.ownCertificate();
+        Throwable root = failure;
+        boolean refusedHere = false;
+        while (root.getCause() != null) {
+            root = root.getCause();
+            refusedHere |= root instanceof CertificateException;
+        }
+        String detail = " (" + root.getMessage() + ")";
+        if (root instanceof CertificateExpiredException) {
+            return "its certificate has expired" + detail + ": renew it";
+        }
+        String outOfDate = own == null ? null : outOfDate(own);
+        if (outOfDate != null) {
+            return "on this node " + outOfDate;
+        }
+        return (refusedHere ? "its certificate is not trusted" : "the TLS handshake failed") + detail
+                + ": both need the same shared secret, or valid certificates for client and server use"
+                + " from an authority that the other trusts";
+    }
+
+    private static String describe(X509Certificate certificate) {
+        return "the certificate '" + certificate.getSubjectX500Principal() + "'";
+    }
+}

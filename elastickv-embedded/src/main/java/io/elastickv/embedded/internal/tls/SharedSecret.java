@@ -1,0 +1,95 @@
+package io.elastickv.embedded.internal.tls;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.SecureRandom;
+import java.security.Signature;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.EdECPrivateKey;
+import java.security.spec.NamedParameterSpec;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
+import javax.net.ssl.SSLContext;
+import javax.security.auth.x500.X500Principal;
+
+/**
+ * TLS for nodes that have only a secret in common. The JDK has no pre-shared keys, so each node derives the same key
+ * pair and self-signed certificate from the secret, and trusts that alone (ADR 0026). Every constant here is part of
+ * the protocol.
+ */
+public final class SharedSecret {
+    private static final X500Principal SUBJECT = new X500Principal("CN=Elastickv shared secret");
+
+    private static final String ALGORITHM = "Ed25519";
+    private static final int KEY_BITS = 256;
+    private static final int ITERATIONS = 20_000;
+
+    private SharedSecret() {}
+
+    /** Proves the first secret to peers, and accepts all of them. */
+    public static SSLContext context(List<String> secrets) {
+        try {
+            KeyPair own = keys(secrets.get(0));
+            List<X509Certificate> accepted = new ArrayList<>(List.of(certificate(own)));
+            for (String other : secrets.subList(1, secrets.size())) {
+                accepted.add(certificate(keys(other)));
+            }
+            return Contexts.of(own.getPrivate(), accepted.subList(0, 1), accepted);
+        } catch (GeneralSecurityException | IOException e) {
+            throw new IllegalStateException(
+                    "a shared secret needs the JDK's Ed25519 (the module jdk.crypto.ec before JDK 22): "
+                            + e.getMessage(),
+                    e);
+        }
+    }
+
+    static KeyPair keys(String secret) throws GeneralSecurityException {
+        byte[] seed = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
+                .generateSecret(
+                        new PBEKeySpec(secret.toCharArray(), SUBJECT.getName().getBytes(UTF_8), ITERATIONS, KEY_BITS))
+                .getEncoded();
+        // The JDK computes a public key only for a private one that it has drawn itself.
+        KeyPairGenerator generator = KeyPairGenerator.getInstance(ALGORITHM, "SunEC");
+        generator.initialize(NamedParameterSpec.ED25519, new SecureRandom() {
+            @Override
+            public void nextBytes(byte[] bytes) {
+                System.arraycopy(seed, 0, bytes, 0, bytes.length);
+            }
+        });
+        KeyPair keys = generator.generateKeyPair();
+        if (!(keys.getPrivate() instanceof EdECPrivateKey key)
+                || !Arrays.equals(key.getBytes().orElse(null), seed)) {
+            throw new GeneralSecurityException("its generator does not take the key that it is given");
+        }
+        return keys;
+    }
+
+    /** Ed25519 signs without randomness: all nodes get the same bytes. */
+    private static X509Certificate certificate(KeyPair keys) throws GeneralSecurityException {
+        byte[] algorithm = Der.algorithmOf(keys.getPublic());
+        byte[] always = Der.of(
+                Der.SEQUENCE,
+                Der.of(Der.GENERALIZED_TIME, "19700101000000Z".getBytes(UTF_8)),
+                Der.of(Der.GENERALIZED_TIME, "99991231235959Z".getBytes(UTF_8)));
+        byte[] body = Der.of(
+                Der.SEQUENCE,
+                Der.of(Der.INTEGER, new byte[] {1}),
+                algorithm,
+                SUBJECT.getEncoded(),
+                always,
+                SUBJECT.getEncoded(),
+                keys.getPublic().getEncoded());
+        Signature signature = Signature.getInstance(ALGORITHM);
+        signature.initSign(keys.getPrivate());
+        signature.update(body);
+        return Contexts.certificate(
+                Der.of(Der.SEQUENCE, body, algorithm, Der.of(Der.BIT_STRING, new byte[1], signature.sign())));
+    }
+}

@@ -1,0 +1,116 @@
+package io.elastickv.embedded.internal.tls;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import javax.net.ssl.SSLEngineResult;
+import javax.net.ssl.SSLException;
+
+/**
+ * A {@link TlsSession} on a blocking socket. Unlike an SSLSocket it reads no further than the present record, so an
+ * event loop can take the connection over, and it never writes when it is closed, which would block on a peer that
+ * stands still.
+ */
+public final class TlsStreams {
+    private static final int HEADER_BYTES = 5;
+
+    private final TlsSession session;
+    private final DataInputStream socketIn;
+    private final OutputStream socketOut;
+    private final ByteBuffer received = ByteBuffer.allocate(TlsSession.MAX_RECORD_BYTES);
+    private final ByteBuffer decrypted =
+            ByteBuffer.allocate(TlsSession.MAX_RECORD_BYTES).flip();
+    private final ByteBuffer encrypted = ByteBuffer.allocate(2 * TlsSession.MAX_RECORD_BYTES);
+
+    public TlsStreams(TlsSession session, InputStream socketIn, OutputStream socketOut) {
+        this.session = session;
+        this.socketIn = new DataInputStream(socketIn);
+        this.socketOut = socketOut;
+    }
+
+    /** Runs the handshake to its end; if it fails, the peer is sent the alert. */
+    public void handshake() throws IOException {
+        ByteBuffer nothing = ByteBuffer.allocate(0);
+        try {
+            while (session.status() != SSLEngineResult.HandshakeStatus.NOT_HANDSHAKING) {
+                if (session.status() == SSLEngineResult.HandshakeStatus.NEED_UNWRAP) {
+                    readRecord();
+                } else {
+                    writeRecord(nothing);
+                }
+            }
+        } catch (SSLException e) {
+            try {
+                while (writeRecord(nothing)) {}
+            } catch (IOException unsent) {
+                e.addSuppressed(unsent);
+            }
+            throw e;
+        }
+    }
+
+    private void readRecord() throws IOException {
+        socketIn.readFully(received.array(), 0, HEADER_BYTES);
+        int length = received.clear().getChar(HEADER_BYTES - Character.BYTES);
+        if (HEADER_BYTES + length > received.capacity()) {
+            throw new SSLException("a record claims to have " + length + " bytes");
+        }
+        socketIn.readFully(received.array(), HEADER_BYTES, length);
+        try {
+            session.decrypt(received.limit(HEADER_BYTES + length), decrypted.clear());
+        } finally {
+            decrypted.flip();
+        }
+    }
+
+    /** Returns whether there was anything to write. */
+    private boolean writeRecord(ByteBuffer plain) throws IOException {
+        session.encryptRecord(plain, encrypted.clear());
+        socketOut.write(encrypted.array(), 0, encrypted.position());
+        return encrypted.position() > 0;
+    }
+
+    /** Throws {@link EOFException} at the end of the connection. */
+    public InputStream input() {
+        return new InputStream() {
+            @Override
+            public int read() throws IOException {
+                return filled().get() & 0xff;
+            }
+
+            @Override
+            public int read(byte[] into, int offset, int length) throws IOException {
+                int count = length == 0 ? 0 : Math.min(length, filled().remaining());
+                decrypted.get(into, offset, count);
+                return count;
+            }
+        };
+    }
+
+    private ByteBuffer filled() throws IOException {
+        while (!decrypted.hasRemaining()) {
+            readRecord();
+        }
+        return decrypted;
+    }
+
+    /** Not buffered. */
+    public OutputStream output() {
+        return new OutputStream() {
+            @Override
+            public void write(int value) throws IOException {
+                write(new byte[] {(byte) value}, 0, 1);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                ByteBuffer plain = ByteBuffer.wrap(bytes, offset, length);
+                while (plain.hasRemaining()) {
+                    writeRecord(plain);
+                }
+            }
+        };
+    }
+}

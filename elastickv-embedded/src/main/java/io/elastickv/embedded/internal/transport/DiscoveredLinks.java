@@ -1,0 +1,220 @@
+package io.elastickv.embedded.internal.transport;
+
+import io.elastickv.embedded.internal.handshake.PeerSocket;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
+import org.jgroups.stack.IpAddress;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the discovery again and again, on a thread of its own, and keeps links to the nodes that it names. A link goes
+ * to the address that its node announces in a handshake: the one that was found may be a second one, or that of a load
+ * balancer, and two connections between the same nodes would displace each other.
+ */
+final class DiscoveredLinks {
+    private static final Logger log = LoggerFactory.getLogger(DiscoveredLinks.class);
+    private static final long INTERVAL_NANOS = 1_000_000_000L;
+
+    /** While every node that is known answers. One that is new or has moved finds the others itself. */
+    private static final long CALM_INTERVAL_NANOS = 10_000_000_000L;
+
+    private static final int MAX_ADDRESSES = 512;
+
+    private final LinkContext context;
+    private final LinkTable links;
+    private final SeedLinks seeds;
+    private final SeedLinks.Resolver resolver;
+    private final @Nullable Callable<List<PeerAddress>> discovery;
+    private final Set<IpAddress> probing = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable Thread thread;
+    private volatile boolean stopped;
+
+    // Under this object's lock.
+    private final Map<IpAddress, IpAddress> announced = new HashMap<>();
+    private Set<IpAddress> found = Set.of();
+    private Set<IpAddress> linked = Set.of();
+    private @Nullable String failure = "the discovery has not answered yet";
+
+    DiscoveredLinks(
+            LinkContext context,
+            LinkTable links,
+            SeedLinks seeds,
+            SeedLinks.Resolver resolver,
+            @Nullable Callable<List<PeerAddress>> discovery) {
+        this.context = context;
+        this.links = links;
+        this.seeds = seeds;
+        this.resolver = resolver;
+        this.discovery = discovery;
+    }
+
+    void start() {
+        Callable<List<PeerAddress>> source = discovery;
+        if (source != null) {
+            Thread started = context.thread("discover", () -> run(source));
+            thread = started;
+            started.start();
+        }
+    }
+
+    void stop() {
+        stopped = true;
+        Thread running = thread;
+        if (running != null) {
+            running.interrupt();
+        }
+    }
+
+    synchronized Discovered current() {
+        List<IpAddress> silent = found.stream()
+                .filter(address -> !announced.containsKey(address))
+                .toList();
+        String gap = failure;
+        if (gap == null && !silent.isEmpty()) {
+            gap = "no answer from " + silent;
+        } else if (gap == null && announced.values().stream().noneMatch(context.tcp()::isSelf)) {
+            gap = "the discovery does not name this node itself, only " + found
+                    + " (a Kubernetes service needs publishNotReadyAddresses)";
+        }
+        return new Discovered(
+                linked.stream()
+                        .map(ip -> new PeerAddress(ip.getIpAddress().getHostAddress(), ip.getPort()))
+                        .toList(),
+                gap);
+    }
+
+    private void run(Callable<List<PeerAddress>> source) {
+        long askedNanos = 0;
+        while (!stopped) {
+            try {
+                if (!isCalm() || context.nanos() - askedNanos >= CALM_INTERVAL_NANOS) {
+                    askedNanos = context.nanos();
+                    take(resolve(source.call()));
+                }
+            } catch (Exception | Error e) {
+                failed(e);
+            }
+            LockSupport.parkNanos(this, INTERVAL_NANOS);
+        }
+    }
+
+    private boolean isCalm() {
+        List<Link> wanted = links.all().stream()
+                .filter(link -> link.learned || link.discovered)
+                .toList();
+        return current().gap() == null
+                && wanted.stream().anyMatch(link -> link.learned)
+                && wanted.stream().allMatch(link -> link.reachable);
+    }
+
+    private Set<IpAddress> resolve(List<PeerAddress> addresses) throws UnknownHostException {
+        Set<IpAddress> all = new LinkedHashSet<>();
+        for (PeerAddress address : addresses) {
+            try {
+                preferOwnFamily(resolver.resolve(address.host()))
+                        .forEach(ip -> all.add(new IpAddress(ip, address.port())));
+            } catch (UnknownHostException e) {
+                log.debug("{}: {} is not known now", context.nodeName(), address);
+            }
+        }
+        if (all.isEmpty()) {
+            throw new UnknownHostException("no address is known for " + addresses);
+        }
+        if (all.size() > MAX_ADDRESSES) {
+            throw new IllegalStateException(all.size() + " addresses are more than the limit of " + MAX_ADDRESSES);
+        }
+        return all;
+    }
+
+    /** A name with A and AAAA records has each node twice, and a node may listen on only one of the two. */
+    private List<InetAddress> preferOwnFamily(List<InetAddress> all) {
+        Class<?> family = ((IpAddress) context.tcp().localPhysicalAddress())
+                .getIpAddress()
+                .getClass();
+        List<InetAddress> same = all.stream().filter(family::isInstance).toList();
+        return same.isEmpty() ? all : same;
+    }
+
+    /** What was found before stays: the nodes are still there when the name service is not. */
+    private synchronized void failed(Throwable cause) {
+        String why = "the discovery fails: " + cause;
+        if (!stopped && !why.equals(failure)) {
+            log.warn("{}: {}; it is asked again every second", context.nodeName(), why);
+        }
+        failure = why;
+    }
+
+    private synchronized void take(Set<IpAddress> addresses) {
+        failure = null;
+        found = addresses;
+        announced.keySet().retainAll(addresses);
+        for (IpAddress address : addresses) {
+            if (context.tcp().isSelf(address)) {
+                announced.put(address, address);
+            } else if (!isKnown(address) && probing.add(address)) {
+                try {
+                    context.thread("probe", () -> probe(address)).start();
+                } catch (OutOfMemoryError e) {
+                    probing.remove(address); // no thread can be made at the moment
+                }
+            }
+        }
+        link();
+    }
+
+    private boolean isKnown(IpAddress address) {
+        IpAddress node = announced.get(address);
+        Link link = node == null ? null : links.at(node);
+        return link != null && link.reachable;
+    }
+
+    private void probe(IpAddress address) {
+        try (PeerSocket socket = context.tcp().handshake(address)) {
+            answered(address, new IpAddress(socket.peer().address()));
+        } catch (IOException e) {
+            log.debug("{}: {} was discovered, and does not answer: {}", context.nodeName(), address, e.toString());
+        } finally {
+            probing.remove(address);
+        }
+    }
+
+    private synchronized void answered(IpAddress address, IpAddress node) {
+        if (found.contains(address)) {
+            announced.put(address, node);
+            link();
+        }
+    }
+
+    private void link() {
+        Set<IpAddress> wanted = new HashSet<>(announced.values());
+        wanted.removeIf(context.tcp()::isSelf);
+        for (IpAddress address : wanted) {
+            Link link = links.to(address);
+            if (link != null && !link.discovered) {
+                link.discovered = true;
+                link.greet();
+                seeds.addToDiscovery(address);
+            }
+        }
+        for (IpAddress address : linked) {
+            Link link = links.at(address);
+            if (link != null && !wanted.contains(address)) {
+                link.discovered = false;
+                seeds.release(address);
+            }
+        }
+        linked = wanted;
+    }
+}

@@ -1,0 +1,42 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.history.LinearizabilityChecker;
+import io.elastickv.embedded.history.Operation;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Registers that are read and written through one node while a test disturbs the others, none of which a caller may
+ * notice.
+ */
+final class SteadyLoad implements AutoCloseable {
+    private final RegisterLoad load;
+
+    SteadyLoad(ElastickvNode node) {
+        this.load = new RegisterLoad(() -> List.of(node), 1, 3, 16, Duration.ofSeconds(10));
+    }
+
+    void awaitProgress() {
+        load.awaitProgress(100);
+    }
+
+    /** No call has failed, and the history is linearizable. */
+    void stopAndCheck(String during) {
+        awaitProgress();
+        List<Operation> history = load.stop();
+        assertThat(history)
+                .filteredOn(operation -> operation.outcome() != Operation.Outcome.OK)
+                .isEmpty();
+        assertThat(new LinearizabilityChecker().check(history).isLinearizable()).isTrue();
+        System.out.println(during + ": " + history.size() + " calls, none failed, linearizable; the longest took "
+                + load.longestCall().toMillis() + " ms");
+    }
+
+    @Override
+    public void close() {
+        load.close();
+    }
+}

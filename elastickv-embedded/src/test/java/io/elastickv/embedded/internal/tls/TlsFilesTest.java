@@ -1,0 +1,140 @@
+package io.elastickv.embedded.internal.tls;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.elastickv.embedded.Tls;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class TlsFilesTest {
+    private static final Duration DAY = Duration.ofDays(1);
+
+    @TempDir
+    Path directory;
+
+    private TestAuthority authority;
+    private Path key;
+    private Path certificate;
+
+    @BeforeEach
+    void issue() throws Exception {
+        authority = new TestAuthority("ours");
+        authority.issue(directory, "n", "localhost", DAY);
+        TestAuthority.trust(directory, authority);
+        key = directory.resolve("tls.key");
+        certificate = directory.resolve("tls.crt");
+    }
+
+    private void openssl(String arguments) throws Exception {
+        Process process = new ProcessBuilder(("openssl " + arguments).split(" "))
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+    }
+
+    private void assertUsable() {
+        assertThatCode(() -> TestAuthority.tls(directory)).doesNotThrowAnyException();
+    }
+
+    private void assertRefused(String... words) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> TestAuthority.tls(directory))
+                .withMessageContainingAll(words);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"genrsa -traditional", "genrsa", "ecparam -genkey -name prime256v1", "genpkey -algorithm ed25519"
+            })
+    void keysAreReadAsOpenSslWritesThem(String command) throws Exception {
+        openssl(command + " -out tls.key");
+        openssl("req -x509 -text -key tls.key -subj /CN=n -out tls.crt");
+        assertUsable();
+    }
+
+    @Test
+    void aKeyStoreNeedsItsPassword() throws Exception {
+        openssl("pkcs12 -export -in tls.crt -inkey tls.key -passout pass:right -out n.p12");
+        Path store = directory.resolve("n.p12");
+        assertThat(Tls.keyStore(store, "right").get()).isNotNull();
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Tls.keyStore(store, "wrong"))
+                .withMessageContainingAll("n.p12", "password");
+    }
+
+    @Test
+    void oneFileWithAllInItIsReadAsEditorsSaveIt() throws IOException {
+        String all = "\uFEFF" + (Files.readString(key) + Files.readString(certificate)).replace("\n", "\r\n  ");
+        Files.writeString(key, all);
+        Files.writeString(certificate, all, StandardCharsets.UTF_16LE);
+        assertUsable();
+    }
+
+    @Test
+    void whatIsWrongWithAKeyIsSaid() throws Exception {
+        openssl("ecparam -genkey -name prime256v1 -out tls.key");
+        assertRefused("tls.key", "does not have the key of the certificate");
+        openssl("genpkey -algorithm ed25519 -aes128 -pass pass:secret -out tls.key");
+        assertRefused("tls.key", "encrypted");
+        Files.delete(key);
+        assertRefused("tls.key", "is missing");
+    }
+
+    @Test
+    void damagedFilesAreRefusedByName() throws IOException {
+        SplittableRandom random = new SplittableRandom(1);
+        for (int i = 0; i < 200; i++) {
+            Path file = random.nextBoolean() ? key : certificate;
+            String whole = Files.readString(file);
+            int at = random.nextInt(whole.length() - 12);
+            Files.writeString(file, whole.substring(0, at) + whole.substring(at + 12));
+            assertRefused(file.toString());
+            Files.writeString(file, whole);
+        }
+    }
+
+    @Test
+    void aHalfDoneRotationKeepsTheFormerContext() throws Exception {
+        AtomicLong nanos = new AtomicLong();
+        ReloadingContext contexts = new ReloadingContext(
+                List.of(certificate, key),
+                () -> PemFiles.context(certificate, key, certificate),
+                () -> nanos.addAndGet(DAY.toNanos()));
+        SSLContext first = contexts.get();
+        Path next = directory.resolve("next");
+        authority.issue(next, "n", "localhost", DAY);
+        Files.write(certificate, Files.readAllBytes(next.resolve("tls.crt")));
+        assertThat(contexts.get()).isSameAs(first);
+        Files.write(key, Files.readAllBytes(next.resolve("tls.key")));
+        assertThat(contexts.get()).isNotSameAs(first).isSameAs(contexts.get());
+    }
+
+    /** Nodes of all versions have to derive the same one. */
+    @Test
+    void theKeyOfASecretStays() throws GeneralSecurityException {
+        assertThat(HexFormat.of()
+                        .formatHex(SharedSecret.keys("0123456789abcdef")
+                                .getPublic()
+                                .getEncoded()))
+                .endsWith("3565e0fb7a0d418938ca245af23a1f4cd2ec7b8fb30aa567f7544bc34f409a04");
+    }
+}
