@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;

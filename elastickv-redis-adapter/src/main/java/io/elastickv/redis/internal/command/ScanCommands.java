@@ -7,6 +7,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.math.BigInteger;

@@ -1,4 +1,4 @@
-package io.elastickv.redis.internal.command;
+package io.elastickv.redis.internal.glob;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -8,7 +8,7 @@ import java.util.List;
  * both lengths: after a mismatch only the last star is tried again, as in the classic wildcard algorithm (R.
  * Kirschner's backtracking to the last star). Immutable.
  */
-final class Glob {
+public final class Glob {
 
     private static final int STAR = 0;
     private static final int ANY = 1;
@@ -36,7 +36,7 @@ final class Glob {
     }
 
     /** Reads a pattern; every sequence of bytes is one. */
-    static Glob of(byte[] pattern, boolean ignoreCase) {
+    public static Glob of(byte[] pattern, boolean ignoreCase) {
         List<Element> elements = new ArrayList<>();
         int at = 0;
         while (at < pattern.length) {
@@ -122,7 +122,7 @@ final class Glob {
     }
 
     /** Whether the whole of {@code text} matches. */
-    boolean matches(byte[] text) {
+    public boolean matches(byte[] text) {
         int at = 0;
         int element = 0;
         int star = -1;
@@ -148,7 +148,7 @@ final class Glob {
     }
 
     /** Whether everything matches. */
-    boolean matchesAll() {
+    public boolean matchesAll() {
         return elements.length == 1 && elements[0].kind == STAR;
     }
 }

@@ -1,4 +1,4 @@
-package io.elastickv.redis.internal.command;
+package io.elastickv.redis.internal.glob;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
