@@ -3,11 +3,18 @@ package io.elastickv.redis;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Limits;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.redis.internal.acl.Rules;
+import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.resp.RequestParser;
 import io.elastickv.redis.internal.server.RedisServer;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +64,8 @@ public final class RedisAdapter implements AutoCloseable {
         private @Nullable String advertisedHost;
         private int advertisedPort;
         private @Nullable Bytes password;
+        private final Map<String, User> users = new HashMap<>();
+        private @Nullable Path aclFile;
         private Duration timeout = Duration.ofSeconds(5);
         private int maxClients = 10_000;
         private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors()));
@@ -115,7 +124,8 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * The password that clients must give; none by default.
+         * The password that clients must give, that of the user {@code default}, who may do everything; none by
+         * default.
          *
          * @throws IllegalArgumentException if {@code value} is empty
          */
@@ -124,6 +134,31 @@ public final class RedisAdapter implements AutoCloseable {
                 throw new IllegalArgumentException("password = \"\": must not be empty");
             }
             password = Bytes.utf8(value);
+            return this;
+        }
+
+        /**
+         * Defines a user in the syntax of Redis' {@code ACL SETUSER}, without selectors, such as {@code "on >secret
+         * ~app:* +@all -@dangerous"}. Once there are users, the user {@code default} is off unless it is defined too,
+         * or has a {@link #password}.
+         *
+         * @throws IllegalArgumentException if the name is taken or not valid, or a rule is not; the message tells the
+         *     rule's number and never its text
+         */
+        public Builder user(String name, String rules) {
+            User user = Rules.parse(Objects.requireNonNull(name, "name"), Objects.requireNonNull(rules, "rules"));
+            if (users.putIfAbsent(name, user) != null) {
+                throw new IllegalArgumentException("user = " + name + ": defined twice");
+            }
+            return this;
+        }
+
+        /**
+         * A file of further users, a line {@code user <name> <rules>} for each, as {@link #user} takes them. It is read
+         * by {@link #start()} and by the command {@code ACL LOAD}. None by default.
+         */
+        public Builder aclFile(Path value) {
+            aclFile = Objects.requireNonNull(value, "aclFile");
             return this;
         }
 
@@ -196,9 +231,15 @@ public final class RedisAdapter implements AutoCloseable {
         /**
          * Binds and begins to serve.
          *
-         * @throws java.io.UncheckedIOException if the address can't be bound, for example because the port is in use
+         * @throws java.io.UncheckedIOException if the address can't be bound, for example because the port is in use,
+         *     or the ACL file can't be read
+         * @throws IllegalArgumentException if settings contradict each other, the ACL file is not valid, or no user is
+         *     on
          */
         public RedisAdapter start() {
+            if (password != null && users.containsKey(Users.DEFAULT)) {
+                throw new IllegalArgumentException("password and user = default: give the password in the rules alone");
+            }
             return new RedisAdapter(new RedisServer(
                     node,
                     new RedisServer.Config(
@@ -207,6 +248,7 @@ public final class RedisAdapter implements AutoCloseable {
                             advertisedHost,
                             advertisedPort,
                             password,
+                            new Users(password == null ? null : UnsafeBytes.array(password), users.values(), aclFile),
                             timeout,
                             maxClients,
                             threads,

@@ -8,6 +8,7 @@ import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.redis.fake.FakeCluster;
+import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.resp.RequestParser;
 import io.elastickv.redis.internal.server.RedisServer;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -326,6 +327,7 @@ class RedisAdapterTest {
                 null,
                 0,
                 null,
+                new Users(null, List.of(), null),
                 Duration.ofSeconds(5),
                 10,
                 1,

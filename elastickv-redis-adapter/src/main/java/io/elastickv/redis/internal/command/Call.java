@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.command;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.AsyncKeyValueStore;
@@ -92,6 +93,11 @@ public abstract class Call {
     /** An argument as text. */
     public final String text(int index) {
         return new String(arguments[index], UTF_8);
+    }
+
+    /** An argument with one character for each byte, as the names of users are kept. */
+    final String latin1(int index) {
+        return new String(arguments[index], ISO_8859_1);
     }
 
     /** Whether an argument is this word; {@code word} is in lower case ASCII. */

@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
@@ -303,10 +304,7 @@ final class ClientCommands {
             } else if (call.is(i, "laddr")) {
                 wanted = wanted.and(client -> client.localAddress().equals(value));
             } else if (call.is(i, "user")) {
-                if (!value.equals("default")) {
-                    throw new CommandException("ERR No such user '" + value + "'");
-                }
-                wanted = wanted.and(ClientState::authenticated);
+                wanted = wanted.and(ofUser(call.latin1(i + 1)));
             } else if (call.is(i, "skipme") && (call.is(i + 1, "yes") || call.is(i + 1, "no"))) {
                 skipSelf = call.is(i + 1, "yes");
             } else {
@@ -321,6 +319,16 @@ final class ClientCommands {
         } else {
             throw new CommandException("ERR No such client");
         }
+    }
+
+    private Predicate<ClientState> ofUser(String name) {
+        if (server.users().named(name) == null) {
+            throw new CommandException("ERR No such user '" + name + "'");
+        }
+        return client -> {
+            User user = client.user();
+            return user != null && user.name().equals(name);
+        };
     }
 
     private int killAll(ClientState self, Predicate<ClientState> wanted, boolean skipSelf) {

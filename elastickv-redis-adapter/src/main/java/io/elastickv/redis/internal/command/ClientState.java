@@ -1,5 +1,7 @@
 package io.elastickv.redis.internal.command;
 
+import io.elastickv.redis.internal.acl.Account;
+import io.elastickv.redis.internal.acl.User;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,11 +41,12 @@ public interface ClientState {
     /** See {@link #resp3()}. */
     void resp3(boolean value);
 
-    /** Whether the client may use all commands. */
-    boolean authenticated();
+    /** Who the client is, with the rules now in force; null until it has authenticated. */
+    @Nullable
+    User user();
 
-    /** See {@link #authenticated()}. */
-    void authenticated(boolean value);
+    /** See {@link #user()}. */
+    void account(@Nullable Account value);
 
     /** What the client prepares for {@code EXEC}. */
     Multi multi();

@@ -191,7 +191,7 @@ final class CommandCommands {
                     i <= part.lastIndex(arguments.length) && i < arguments.length;
                     i += part.step()) {
                 Reply key = Reply.bulk(arguments[i]);
-                replies.add(withFlags ? Reply.array(key, CommandDescriptions.keyFlags(spec, part, arguments)) : key);
+                replies.add(withFlags ? Reply.array(key, CommandDescriptions.keyFlags(part, arguments)) : key);
             }
         }
         call.reply(Reply.array(replies));

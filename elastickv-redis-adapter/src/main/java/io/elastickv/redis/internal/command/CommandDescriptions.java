@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.command;
 
+import io.elastickv.redis.internal.acl.Vocabulary;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -8,20 +9,6 @@ import java.util.Set;
 
 /** How {@code COMMAND INFO} and {@code COMMAND DOCS} describe a command. */
 final class CommandDescriptions {
-
-    /** The order in which Redis lists categories. */
-    private static final List<String> CATEGORIES = List.of(
-            "keyspace",
-            "read",
-            "write",
-            "string",
-            "admin",
-            "fast",
-            "slow",
-            "dangerous",
-            "connection",
-            "transaction",
-            "scripting");
 
     private CommandDescriptions() {}
 
@@ -34,7 +21,7 @@ final class CommandDescriptions {
         }
         named.add(spec.flags().contains("fast") ? "fast" : "slow");
         Set<String> ordered = new LinkedHashSet<>();
-        for (String category : CATEGORIES) {
+        for (String category : Vocabulary.CATEGORIES) {
             if (named.contains(category)) {
                 ordered.add("@" + category);
             }
@@ -98,17 +85,8 @@ final class CommandDescriptions {
         return new Reply.Dictionary(items);
     }
 
-    /** {@code SET} reads its key only with {@code GET}: its flags depend on the arguments. */
-    static Reply keyFlags(CommandSpec spec, CommandSpec.Keys part, byte[][] arguments) {
-        if (!part.flags().contains("variable_flags")) {
-            return words(List.of(part.flags().split(" ")));
-        }
-        for (int i = 3; i < arguments.length; i++) {
-            if (Ascii.equal(arguments[i], "get")) {
-                return words(List.of("RW", "access", "update"));
-            }
-        }
-        return words(List.of("OW", "update"));
+    static Reply keyFlags(CommandSpec.Keys part, byte[][] arguments) {
+        return words(List.of(part.flagsFor(arguments).split(" ")));
     }
 
     static Reply docs(CommandSpec spec) {

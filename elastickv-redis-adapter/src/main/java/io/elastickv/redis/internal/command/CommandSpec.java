@@ -49,6 +49,19 @@ public final class CommandSpec {
      */
     record Keys(int first, int last, int step, String flags, String notes) {
 
+        /** {@code SET} reads its key only with {@code GET}: its flags depend on the arguments. */
+        String flagsFor(byte[][] arguments) {
+            if (!flags.contains("variable_flags")) {
+                return flags;
+            }
+            for (int i = 3; i < arguments.length; i++) {
+                if (Ascii.equal(arguments[i], "get")) {
+                    return "RW access update";
+                }
+            }
+            return "OW update";
+        }
+
         int lastIndex(int argumentCount) {
             return last < 0 ? argumentCount + last : first + last;
         }

@@ -22,6 +22,7 @@ public final class Commands {
         new ObjectCommands().define(table);
         new ServerCommands(server, table).define();
         new ConfigCommands(server).define(table);
+        new AclCommands(server, table).define();
         new ClusterCommands(server).define(table);
         new CommandCommands(table).define();
         return table;

@@ -2,6 +2,8 @@ package io.elastickv.redis.internal.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
@@ -9,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
@@ -69,8 +72,9 @@ final class ConfigCommands {
             "    Rewrite the configuration file.");
 
     /** What holds now. */
-    private Map<String, String> parameters() {
+    private Map<String, String> parameters(ClientState client) {
         Map<String, String> map = new LinkedHashMap<>();
+        map.put("aclfile", Objects.toString(server.users().file(), ""));
         map.put("appendfsync", "always");
         map.put("appendonly", "yes");
         map.put("bind", server.advertisedHost());
@@ -94,7 +98,7 @@ final class ConfigCommands {
         map.put("protected-mode", "no");
         map.put("rdbchecksum", "yes");
         map.put("replica-read-only", "no");
-        map.put("requirepass", server.password() == null ? "" : new String(server.password(), ISO_8859_1));
+        map.put("requirepass", passwordFor(client));
         map.put("save", "");
         map.put("slave-read-only", "no");
         map.put("timeout", "0");
@@ -102,9 +106,18 @@ final class ConfigCommands {
         return map;
     }
 
+    /** Any other user who may read settings could else become the default user, who may do everything. */
+    private String passwordFor(ClientState client) {
+        byte[] password = server.password();
+        User user = client.user();
+        return password != null && user != null && user.name().equals(Users.DEFAULT)
+                ? new String(password, ISO_8859_1)
+                : "";
+    }
+
     /** A name that is no pattern is told as it was asked for. */
     private void get(Call call) {
-        Map<String, String> present = parameters();
+        Map<String, String> present = parameters(call.client());
         Map<String, String> found = new LinkedHashMap<>();
         for (int i = 2; i < call.size(); i++) {
             String asked = new String(call.raw(i), ISO_8859_1);
@@ -131,7 +144,7 @@ final class ConfigCommands {
         if (call.size() % 2 != 0) {
             throw CommandException.syntax();
         }
-        Map<String, String> present = parameters();
+        Map<String, String> present = parameters(call.client());
         Map<String, String> changes = new LinkedHashMap<>();
         for (int i = 2; i < call.size(); i += 2) {
             String name = Ascii.lower(call.raw(i));

@@ -2,9 +2,11 @@ package io.elastickv.redis.internal.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.redis.internal.acl.Account;
+import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
-import java.security.MessageDigest;
 
 /** Commands about the connection itself. */
 final class ConnectionCommands {
@@ -100,23 +102,26 @@ final class ConnectionCommands {
         if (call.size() > 3) {
             throw CommandException.syntax();
         }
-        if (call.size() == 2 && server.password() == null) {
+        if (call.size() == 2 && server.users().anonymous() != null) {
             throw new CommandException(
                     "ERR AUTH <password> called without any password configured for the default user."
                             + " Are you sure your configuration is correct?");
         }
-        boolean named = call.size() == 3;
-        if (!mayEnter(named ? call.raw(1) : null, call.raw(named ? 2 : 1))) {
-            throw new CommandException(WRONG_PASSWORD);
-        }
-        call.client().authenticated(true);
+        enter(call.client(), call.size() == 3 ? call.latin1(1) : Users.DEFAULT, call.raw(call.size() - 1));
         call.reply(Replies.OK);
     }
 
-    private boolean mayEnter(byte @org.jspecify.annotations.Nullable [] user, byte[] given) {
-        byte[] password = server.password();
-        return (user == null || new String(user, ISO_8859_1).equals("default"))
-                && (password == null || MessageDigest.isEqual(password, given));
+    private void enter(ClientState client, String name, byte[] password) {
+        Account account = server.users().authenticate(name, password);
+        if (account == null) {
+            // An unknown name is not logged: it may be a password in the wrong place.
+            User user = server.users().named(name);
+            server.authenticationFailed(
+                    client,
+                    user == null ? "no such user" : "user " + name + (user.on() ? ": wrong password" : " is off"));
+            throw new CommandException(WRONG_PASSWORD);
+        }
+        client.account(account);
     }
 
     private void hello(Call call) {
@@ -143,12 +148,9 @@ final class ConnectionCommands {
         }
         ClientState client = call.client();
         if (user > 0) {
-            if (!mayEnter(call.raw(user), call.raw(user + 1))) {
-                throw new CommandException(WRONG_PASSWORD);
-            }
-            client.authenticated(true);
+            enter(client, call.latin1(user), call.raw(user + 1));
         }
-        if (!client.authenticated()) {
+        if (client.user() == null) {
             throw new CommandException(
                     "NOAUTH HELLO must be called with the client already authenticated, otherwise the"
                             + " HELLO AUTH <user> <pass> option can be used to authenticate the client and select the"

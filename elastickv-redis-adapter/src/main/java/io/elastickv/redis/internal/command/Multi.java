@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.command;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
+import io.elastickv.redis.internal.acl.User;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -132,9 +133,23 @@ public final class Multi {
             if (spoiled) {
                 throw new CommandException("EXECABORT Transaction discarded because of previous errors.");
             }
+            checkAgain(call);
             return new Transaction(queue, watches, bytes, call, server, retry);
         } finally {
             discard();
+        }
+    }
+
+    /** The user's rules may have been loaded anew since the commands were queued. */
+    private void checkAgain(Call exec) {
+        User user = exec.client().user();
+        if (user != null && user.unrestricted()) {
+            return;
+        }
+        try {
+            queue.forEach(command -> Permissions.check(exec.client(), command.spec(), command.arguments()));
+        } catch (CommandException error) {
+            throw refused(exec.raw(0), error);
         }
     }
 

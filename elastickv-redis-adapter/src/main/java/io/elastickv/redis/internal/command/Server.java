@@ -1,9 +1,12 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.redis.internal.acl.Users;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** What handlers need of the adapter that they work for. Thread-safe. */
@@ -30,8 +33,17 @@ public interface Server {
     /** The port under which clients reach the adapter. */
     int advertisedPort();
 
-    /** The password; null for none. */
+    /** The default user's password, as the builder got it; null for none. */
     byte @Nullable [] password();
+
+    /** Who may connect. */
+    Users users();
+
+    /** Tells the operator that a client was refused; {@code detail} must have nothing that may be a password. */
+    void authenticationFailed(ClientState client, String detail);
+
+    /** Does what may block, and so must not be done on an event loop. */
+    <T> CompletableFuture<T> offLoop(Supplier<T> work);
 
     /** The most clients at a time. */
     int maxClients();

@@ -66,7 +66,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 server.nextClientId(),
                 ctx.channel().remoteAddress(),
                 ctx.channel().localAddress(),
-                server.password() != null,
+                server.users(),
                 this);
         session = client;
         parser.authenticated(client.authenticated());

@@ -9,6 +9,7 @@ import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Failures;
 import io.elastickv.redis.internal.command.Handler;
+import io.elastickv.redis.internal.command.Permissions;
 import io.elastickv.redis.internal.command.Statistics;
 import io.elastickv.redis.internal.command.Transaction;
 import io.elastickv.redis.internal.resp.Replies;
@@ -184,9 +185,7 @@ final class CommandPipeline {
             spec = table.resolve(arguments);
             call.spec = spec;
             client.lastCommand(spec);
-            if (!client.authenticated() && !spec.withoutPassword()) {
-                throw new CommandException("NOAUTH Authentication required.");
-            }
+            Permissions.check(client, spec, arguments);
             Bytes[] keys = spec.keysOf(call);
             if (client.multi().takes(spec)) {
                 client.multi().add(spec, call, keys, call.requestBytes());

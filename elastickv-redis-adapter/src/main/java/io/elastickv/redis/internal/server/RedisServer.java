@@ -4,6 +4,7 @@ import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Commands;
@@ -30,12 +31,17 @@ import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +61,7 @@ public final class RedisServer implements Server, AutoCloseable {
             @Nullable String advertisedHost,
             int advertisedPort,
             @Nullable Bytes password,
+            Users users,
             Duration timeout,
             int maxClients,
             int threads,
@@ -77,6 +84,8 @@ public final class RedisServer implements Server, AutoCloseable {
     private final AtomicInteger clientCount = new AtomicInteger();
     private final ConcurrentNavigableMap<Long, ClientState> clients = new ConcurrentSkipListMap<>();
     private final AtomicBoolean closed = new AtomicBoolean();
+    private final RefusalLog refusals = new RefusalLog(System::nanoTime);
+    private final ExecutorService blocking;
     private final Aside aside;
     private final EventLoopGroup loops;
     private final Pause pause;
@@ -96,6 +105,7 @@ public final class RedisServer implements Server, AutoCloseable {
         this.store = node.asyncStore().withTimeout(config.timeout());
         this.table = Commands.table(this);
         AdapterThreads threads = new AdapterThreads(node.name());
+        this.blocking = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
         this.aside = new Aside(threads);
         this.loops = aside.call(() -> new NioEventLoopGroup(config.threads(), threads));
         this.pause = new Pause(loops);
@@ -168,6 +178,7 @@ public final class RedisServer implements Server, AutoCloseable {
             channels.close().awaitUninterruptibly();
             return loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly();
         });
+        blocking.shutdownNow();
     }
 
     boolean admit(Session client) {
@@ -249,6 +260,21 @@ public final class RedisServer implements Server, AutoCloseable {
     public byte @Nullable [] password() {
         Bytes password = config.password();
         return password == null ? null : UnsafeBytes.array(password);
+    }
+
+    @Override
+    public Users users() {
+        return config.users();
+    }
+
+    @Override
+    public void authenticationFailed(ClientState client, String detail) {
+        refusals.refused(client.remoteAddress(), Refusal.WRONG_PASSWORD, detail);
+    }
+
+    @Override
+    public <T> CompletableFuture<T> offLoop(Supplier<T> work) {
+        return CompletableFuture.supplyAsync(work, blocking);
     }
 
     @Override

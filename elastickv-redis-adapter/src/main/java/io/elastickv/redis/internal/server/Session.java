@@ -1,5 +1,11 @@
 package io.elastickv.redis.internal.server;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.redis.internal.acl.Account;
+import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.Multi;
@@ -28,7 +34,7 @@ final class Session implements ClientState {
     private final long id;
     private final SocketAddress remote;
     private final SocketAddress local;
-    private final boolean passwordNeeded;
+    private final Users users;
     private final Control control;
     private final long createdNanos = System.nanoTime();
 
@@ -36,7 +42,7 @@ final class Session implements ClientState {
     private volatile String libraryName = "";
     private volatile String libraryVersion = "";
     private volatile boolean resp3;
-    private volatile boolean authenticated;
+    private volatile @Nullable Account account;
     private volatile long lastNanos = createdNanos;
     private volatile String lastCommand = "NULL";
     private volatile String flags = "";
@@ -44,12 +50,12 @@ final class Session implements ClientState {
     private ReplyMode replies = ReplyMode.ON;
     private boolean skipping;
 
-    Session(long id, SocketAddress remote, SocketAddress local, boolean passwordNeeded, Control control) {
+    Session(long id, SocketAddress remote, SocketAddress local, Users users, Control control) {
         this.id = id;
         this.remote = remote;
         this.local = local;
-        this.passwordNeeded = passwordNeeded;
-        this.authenticated = !passwordNeeded;
+        this.users = users;
+        this.account = users.anonymous();
         this.control = control;
     }
 
@@ -119,15 +125,20 @@ final class Session implements ClientState {
         resp3 = value;
     }
 
-    @Override
-    public boolean authenticated() {
-        return authenticated;
+    boolean authenticated() {
+        return account != null;
     }
 
     @Override
-    public void authenticated(boolean value) {
-        authenticated = value;
-        control.authenticated(value);
+    public @Nullable User user() {
+        Account present = account;
+        return present == null ? null : present.user();
+    }
+
+    @Override
+    public void account(@Nullable Account value) {
+        account = value;
+        control.authenticated(value != null);
     }
 
     @Override
@@ -165,7 +176,7 @@ final class Session implements ClientState {
         return local instanceof InetSocketAddress inet ? inet : null;
     }
 
-    private static String text(SocketAddress address) {
+    static String text(SocketAddress address) {
         if (address instanceof InetSocketAddress inet && inet.getAddress() != null) {
             String host = inet.getAddress().getHostAddress();
             int zone = host.indexOf('%');
@@ -182,7 +193,7 @@ final class Session implements ClientState {
         flags = "";
         replies = ReplyMode.ON;
         multi.discard();
-        authenticated(!passwordNeeded);
+        account(users.anonymous());
     }
 
     @Override
@@ -198,6 +209,7 @@ final class Session implements ClientState {
     @Override
     public String describe() {
         long now = System.nanoTime();
+        User user = user();
         int queued = multi.size();
         String letters = queued < 0 ? flags : "x" + flags;
         return "id=" + id + " addr=" + remoteAddress() + " laddr=" + localAddress() + " fd=" + (id + 7) + " name="
@@ -207,7 +219,7 @@ final class Session implements ClientState {
                 + " db=0 sub=0 psub=0 ssub=0 multi=" + queued
                 + " qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0"
                 + " omem=0 tot-mem=0 events=r cmd=" + lastCommand + " user="
-                + (authenticated ? "default" : "(superuser)")
+                + (user != null ? new String(user.name().getBytes(ISO_8859_1), UTF_8) : "(superuser)")
                 + " redir=-1 resp=" + (resp3 ? 3 : 2) + " lib-name=" + libraryName + " lib-ver=" + libraryVersion;
     }
 }
