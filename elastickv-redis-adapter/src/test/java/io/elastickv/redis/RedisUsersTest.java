@@ -80,6 +80,14 @@ class RedisUsersTest {
     }
 
     @Test
+    void theLimitsOfAStrangerLoseNoReplyOfAPipeline() throws IOException {
+        RawClient client = connect(keep(builder().user("app", ALL).start()));
+        client.send("GET a\r\n".repeat(1000) + "AUTH app pw\r\n" + RawClient.array("SET", "a", "v".repeat(20_000)));
+        client.end();
+        assertThat(client.rest()).isEqualTo("-NOAUTH Authentication required.\r\n".repeat(1000) + OK + OK);
+    }
+
+    @Test
     void contradictionsAreRefused() {
         assertThatThrownBy(() -> builder().user("a", ALL).user("a", ALL)).hasMessage("user = a: defined twice");
         assertThatThrownBy(() -> builder().password("x").user("default", ALL).start())

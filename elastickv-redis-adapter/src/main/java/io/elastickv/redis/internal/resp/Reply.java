@@ -134,6 +134,9 @@ public sealed interface Reply {
         if (this instanceof Verbatim verbatim) {
             return 32L + verbatim.bytes().length;
         }
+        if (this instanceof Failure failure) {
+            return 32L + failure.line().length();
+        }
         return 32;
     }
 

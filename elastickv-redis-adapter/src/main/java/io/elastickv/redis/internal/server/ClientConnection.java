@@ -69,7 +69,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 server.users(),
                 this);
         session = client;
-        parser.authenticated(client.authenticated());
+        authenticated(client.authenticated());
         writer = new ReplyWriter(ctx.alloc(), this::send);
         CommandTable table = server.table();
         pipeline = new CommandPipeline(
@@ -388,6 +388,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     @Override
     public void authenticated(boolean value) {
         parser.authenticated(value);
+        OutputLimits.apply(Objects.requireNonNull(context).channel(), value);
     }
 
     @Override

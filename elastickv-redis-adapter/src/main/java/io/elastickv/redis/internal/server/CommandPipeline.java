@@ -115,7 +115,7 @@ final class CommandPipeline {
      */
     boolean full() {
         return unfinished >= maxCalls
-                || heldBytes > maxBytes
+                || heldBytes > (client.authenticated() ? maxBytes : OutputLimits.STRANGER_HELD_BYTES)
                 || (unfinished > 0 && unfinished * expectedReplyBytes > maxBytes);
     }
 

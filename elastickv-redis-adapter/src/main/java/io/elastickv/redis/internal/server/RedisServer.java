@@ -17,7 +17,6 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
@@ -72,7 +71,6 @@ public final class RedisServer implements Server, AutoCloseable {
             InstantSource clock) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(RedisServer.class);
-    private static final WriteBufferWaterMark OUTPUT_LIMIT = new WriteBufferWaterMark(256 * 1024, 1024 * 1024);
     private static final int BACKLOG = 511;
 
     private final ElastickvNode node;
@@ -139,7 +137,6 @@ public final class RedisServer implements Server, AutoCloseable {
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
-                .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, OUTPUT_LIMIT)
                 .childOption(ChannelOption.MESSAGE_SIZE_ESTIMATOR, HeapRegion.SIZES)
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
