@@ -9,6 +9,7 @@ import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.resp.RequestParser;
 import io.elastickv.redis.internal.server.RedisServer;
+import io.elastickv.redis.internal.server.TlsSettings;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,6 +17,8 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * adapter takes any command, whichever node leads the key's shard. Thread-safe.
  *
  * <p>Adapters of different nodes know each other through the cluster; each publishes its address as the node's
- * attribute {@code redis.address}. Closing an adapter ends its connections; the node stays. Close the adapter before
- * its node.
+ * attribute {@code redis.address}, or with TLS {@code redis.tls-address}. Closing an adapter ends its connections; the
+ * node stays. Close the adapter before its node.
  */
 public final class RedisAdapter implements AutoCloseable {
 
@@ -66,6 +69,9 @@ public final class RedisAdapter implements AutoCloseable {
         private @Nullable Bytes password;
         private final Map<String, User> users = new HashMap<>();
         private @Nullable Path aclFile;
+        private @Nullable Supplier<SSLContext> tls;
+        private boolean requireClientCertificates;
+        private Duration tlsHandshakeTimeout = Duration.ofSeconds(10);
         private Duration timeout = Duration.ofSeconds(5);
         private int maxClients = 10_000;
         private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors()));
@@ -163,15 +169,41 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
+         * Lets the port speak TLS 1.2 and 1.3, and nothing else; plain text by default. {@code contexts} is asked once
+         * by {@link #start()}, which fails if it throws, and then for each connection, so that certificates can change
+         * without a restart. It is called on the threads of connections: it must be thread-safe and quick.
+         */
+        public Builder tls(Supplier<SSLContext> contexts) {
+            tls = Objects.requireNonNull(contexts, "tls");
+            return this;
+        }
+
+        /**
+         * Whether clients must show a certificate that the context of {@link #tls} trusts; not by default. A
+         * certificate lets a client connect, and does not choose its user.
+         */
+        public Builder requireClientCertificates(boolean value) {
+            requireClientCertificates = value;
+            return this;
+        }
+
+        /**
+         * The longest time from a connection's beginning to the end of its TLS handshake; 10 s by default.
+         *
+         * @throws IllegalArgumentException if {@code value} is below 1 ms
+         */
+        public Builder tlsHandshakeTimeout(Duration value) {
+            tlsHandshakeTimeout = atLeastAMillisecond("tlsHandshakeTimeout", value);
+            return this;
+        }
+
+        /**
          * The longest time that a command may take; 5 s by default.
          *
          * @throws IllegalArgumentException if {@code value} is below 1 ms
          */
         public Builder timeout(Duration value) {
-            if (Objects.requireNonNull(value, "timeout").compareTo(Duration.ofMillis(1)) < 0) {
-                throw new IllegalArgumentException("timeout = " + value + ": must be at least 1 ms");
-            }
-            timeout = value;
+            timeout = atLeastAMillisecond("timeout", value);
             return this;
         }
 
@@ -237,6 +269,9 @@ public final class RedisAdapter implements AutoCloseable {
          *     on
          */
         public RedisAdapter start() {
+            if (requireClientCertificates && tls == null) {
+                throw new IllegalArgumentException("requireClientCertificates = true: needs tls");
+            }
             if (password != null && users.containsKey(Users.DEFAULT)) {
                 throw new IllegalArgumentException("password and user = default: give the password in the rules alone");
             }
@@ -249,6 +284,7 @@ public final class RedisAdapter implements AutoCloseable {
                             advertisedPort,
                             password,
                             new Users(password == null ? null : UnsafeBytes.array(password), users.values(), aclFile),
+                            tls == null ? null : new TlsSettings(tls, requireClientCertificates, tlsHandshakeTimeout),
                             timeout,
                             maxClients,
                             threads,
@@ -257,6 +293,13 @@ public final class RedisAdapter implements AutoCloseable {
                             READ_PATIENCE,
                             new RequestParser.Limits(MAX_STRING_BYTES, MAX_ARGUMENTS, MAX_REQUEST_BYTES),
                             clock)));
+        }
+
+        private static Duration atLeastAMillisecond(String name, Duration value) {
+            if (Objects.requireNonNull(value, name).compareTo(Duration.ofMillis(1)) < 0) {
+                throw new IllegalArgumentException(name + " = " + value + ": must be at least 1 ms");
+            }
+            return value;
         }
 
         private static int positive(String name, int value) {

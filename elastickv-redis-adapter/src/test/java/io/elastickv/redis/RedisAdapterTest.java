@@ -328,6 +328,7 @@ class RedisAdapterTest {
                 0,
                 null,
                 new Users(null, List.of(), null),
+                null,
                 Duration.ofSeconds(5),
                 10,
                 1,

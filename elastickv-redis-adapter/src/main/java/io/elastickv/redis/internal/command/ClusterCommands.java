@@ -121,7 +121,7 @@ final class ClusterCommands {
 
     private Topology topology() {
         return Topology.of(
-                server.node().cluster(), Server.ADDRESS_ATTRIBUTE, server.advertisedHost(), server.advertisedPort());
+                server.node().cluster(), server.addressAttribute(), server.advertisedHost(), server.advertisedPort());
     }
 
     private String info() {
@@ -186,11 +186,11 @@ final class ClusterCommands {
         return Reply.array(replies);
     }
 
-    private static Reply shardsNode(Topology.Node node, String role) {
+    private Reply shardsNode(Topology.Node node, String role) {
         return Reply.map(
                 "id",
                 node.id(),
-                "port",
+                server.tls() ? "tls-port" : "port",
                 node.port(),
                 "ip",
                 node.host(),

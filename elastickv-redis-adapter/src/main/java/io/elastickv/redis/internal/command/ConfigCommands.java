@@ -93,7 +93,7 @@ final class ConfigCommands {
         map.put("min-replicas-max-lag", "10");
         map.put("min-replicas-to-write", "0");
         map.put("notify-keyspace-events", "");
-        map.put("port", Integer.toString(server.port()));
+        map.put("port", Integer.toString(server.tls() ? 0 : server.port()));
         map.put("proto-max-bulk-len", Integer.toString(server.maxStringBytes()));
         map.put("protected-mode", "no");
         map.put("rdbchecksum", "yes");
@@ -102,6 +102,9 @@ final class ConfigCommands {
         map.put("save", "");
         map.put("slave-read-only", "no");
         map.put("timeout", "0");
+        map.put("tls-auth-clients", server.clientCertificates() ? "yes" : "no");
+        map.put("tls-cluster", server.tls() ? "yes" : "no");
+        map.put("tls-port", Integer.toString(server.tls() ? server.port() : 0));
         map.putAll(hints.all());
         return map;
     }

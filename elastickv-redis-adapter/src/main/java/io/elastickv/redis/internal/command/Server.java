@@ -12,8 +12,19 @@ import org.jspecify.annotations.Nullable;
 /** What handlers need of the adapter that they work for. Thread-safe. */
 public interface Server {
 
-    /** The name of the attribute under which nodes tell each other where their adapters listen. */
-    String ADDRESS_ATTRIBUTE = "redis.address";
+    /**
+     * The name of the attribute under which nodes tell each other where their adapters listen. A client speaks to all
+     * nodes as it does to the first, so it must learn only of adapters of the same kind.
+     */
+    default String addressAttribute() {
+        return tls() ? "redis.tls-address" : "redis.address";
+    }
+
+    /** Whether the port speaks TLS. */
+    boolean tls();
+
+    /** Whether clients must show a certificate. */
+    boolean clientCertificates();
 
     /** The node behind the adapter. */
     ElastickvNode node();

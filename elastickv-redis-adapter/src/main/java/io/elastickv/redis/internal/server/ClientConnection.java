@@ -328,7 +328,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     private void send(ByteBuf bytes) {
         server.statistics().bytesOut.add(bytes.readableBytes());
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
-        boolean large = !bytes.isDirect() && bytes.readableBytes() > HeapRegion.MIN_BYTES;
+        boolean large = !server.tls() && !bytes.isDirect() && bytes.readableBytes() > HeapRegion.MIN_BYTES;
         ctx.write(large ? new HeapRegion(bytes) : bytes, ctx.voidPromise());
     }
 

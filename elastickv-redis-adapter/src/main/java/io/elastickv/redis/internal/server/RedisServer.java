@@ -14,6 +14,7 @@ import io.elastickv.redis.internal.resp.RequestParser;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -35,6 +36,7 @@ import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -61,6 +63,7 @@ public final class RedisServer implements Server, AutoCloseable {
             int advertisedPort,
             @Nullable Bytes password,
             Users users,
+            @Nullable TlsSettings tls,
             Duration timeout,
             int maxClients,
             int threads,
@@ -84,6 +87,9 @@ public final class RedisServer implements Server, AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final RefusalLog refusals = new RefusalLog(System::nanoTime);
     private final ExecutorService blocking;
+    /** Connections count as clients only after their handshake, so those before it have a limit of their own. */
+    private final Semaphore handshakes;
+
     private final Aside aside;
     private final EventLoopGroup loops;
     private final Pause pause;
@@ -100,6 +106,10 @@ public final class RedisServer implements Server, AutoCloseable {
     public RedisServer(ElastickvNode node, Config config) {
         this.node = node;
         this.config = config;
+        if (config.tls() != null) {
+            config.tls().newEngine(); // so that a supplier that fails stops the start, not each client
+        }
+        this.handshakes = new Semaphore(Math.max(BACKLOG, config.maxClients()));
         this.store = node.asyncStore().withTimeout(config.timeout());
         this.table = Commands.table(this);
         AdapterThreads threads = new AdapterThreads(node.name());
@@ -111,15 +121,16 @@ public final class RedisServer implements Server, AutoCloseable {
         this.address = (InetSocketAddress) listener.localAddress();
         this.advertisedHost = AdvertisedHost.choose(config.advertisedHost(), address, node);
         try {
-            node.cluster().setAttribute(ADDRESS_ATTRIBUTE, advertised());
+            node.cluster().setAttribute(addressAttribute(), advertised());
         } catch (RuntimeException e) {
             close();
             throw e;
         }
         LOG.info(
-                "Redis adapter of node {} listens on {}, known as {}:{}",
+                "Redis adapter of node {} listens on {}{}, known as {}:{}",
                 node.name(),
                 address,
+                tls() ? " with TLS" : "",
                 advertisedHost,
                 advertisedPort());
     }
@@ -142,7 +153,7 @@ public final class RedisServer implements Server, AutoCloseable {
                     @Override
                     protected void initChannel(Channel channel) {
                         channels.add(channel);
-                        channel.pipeline().addLast(new ClientConnection(RedisServer.this));
+                        channel.pipeline().addLast(entrance(), new ClientConnection(RedisServer.this));
                     }
                 });
         ChannelFuture future = bootstrap.bind(config.host(), config.port()).awaitUninterruptibly();
@@ -157,6 +168,11 @@ public final class RedisServer implements Server, AutoCloseable {
         return future.channel();
     }
 
+    private ChannelInboundHandlerAdapter entrance() {
+        TlsSettings tls = config.tls();
+        return tls == null ? new PlainEntrance(refusals) : new TlsEntrance(tls, handshakes, refusals);
+    }
+
     /** Where the adapter listens. */
     public InetSocketAddress address() {
         return address;
@@ -167,8 +183,8 @@ public final class RedisServer implements Server, AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
-        if (node.cluster().attribute(node.name(), ADDRESS_ATTRIBUTE).equals(Optional.of(advertised()))) {
-            node.cluster().setAttribute(ADDRESS_ATTRIBUTE, ""); // or others would go on sending clients here
+        if (node.cluster().attribute(node.name(), addressAttribute()).equals(Optional.of(advertised()))) {
+            node.cluster().setAttribute(addressAttribute(), ""); // or others would go on sending clients here
         }
         aside.call(() -> {
             listener.close().awaitUninterruptibly();
@@ -257,6 +273,16 @@ public final class RedisServer implements Server, AutoCloseable {
     public byte @Nullable [] password() {
         Bytes password = config.password();
         return password == null ? null : UnsafeBytes.array(password);
+    }
+
+    @Override
+    public boolean tls() {
+        return config.tls() != null;
+    }
+
+    @Override
+    public boolean clientCertificates() {
+        return config.tls() != null && config.tls().clientCertificates();
     }
 
     @Override
