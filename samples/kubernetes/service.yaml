@@ -1,0 +1,30 @@
+# Names the IP addresses of all pods, also of those that wait for the others to become ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: app-headless
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app: app}
+  ports:
+    - {name: elastickv, port: 7801}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: app
+data:
+  ELASTICKV_DNS: app-headless:7801
+  ELASTICKV_FOUNDER: app-0
+  ELASTICKV_DATADIRECTORY: /data/elastickv
+  SERVER_ADDRESS: 0.0.0.0
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: app
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: app}
