@@ -20,11 +20,8 @@ final class DefaultStorage {
             io.elastickv.embedded.internal.storage.engine.StorageEngine.OFF_HEAP.checkStart();
             return StorageEngine.OFF_HEAP;
         } catch (StorageException e) {
-            LOG.warn(
-                    "node {} keeps its values on the heap, so they have to fit into {} MB. {}",
-                    node,
-                    Runtime.getRuntime().maxMemory() >> 20,
-                    e.getMessage());
+            LOG.warn("node {} keeps its values on the heap. {}", node, e.getMessage());
+
             LOG.debug("why the off-heap storage does not start", e);
             return StorageEngine.HEAP;
         }

@@ -83,6 +83,38 @@ final class AddressesIT {
     }
 
     @Test
+    void aSecondNodeOfTheSameNameDoesNotReplaceTheOneThatRuns() {
+        try (ElastickvNode first = start("a", "a", FreePorts.choose())) {
+            first.store().withTimeout(PATIENCE).put(KEY, KEY);
+            registry.put("first", registry.get("a"));
+            awaitProblem(start("a", "empty", FreePorts.choose()), "give this node another name");
+            assertThat(first.store().get(KEY)).isPresent();
+        }
+    }
+
+    @Test
+    void aFounderThatCameBackEmptyAndAloneGivesWayToTheFirstWhoRemembers() {
+        start("a", "a", FreePorts.choose());
+        start("b", "b", FreePorts.choose()).awaitReady(PATIENCE);
+        closeAll();
+        registry.clear();
+        ElastickvNode empty = start("a", "empty", FreePorts.choose());
+        empty.awaitReady(PATIENCE);
+        start("b", "b", FreePorts.choose());
+        awaitProblem(empty, "founded an empty cluster");
+    }
+
+    @Test
+    void allMoveAtOnceWithNewSeeds() {
+        for (int life = 1; life <= 2; life++) {
+            try (LocalCluster cluster =
+                    LocalCluster.builder().directory(directory).startAndAwaitReady()) {
+                assertThat(cluster.store(0).increment(KEY, 1)).isEqualTo(life);
+            }
+        }
+    }
+
+    @Test
     void aFounderBelievesNoDiscoveryThatFails() {
         try (ElastickvNode node = Elastickv.builder()
                 .name("a")

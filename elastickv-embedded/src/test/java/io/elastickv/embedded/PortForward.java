@@ -6,8 +6,10 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 
 /**
  * A published port, as a container has it: passes connections on to another port of the loopback interface, and keeps
@@ -19,18 +21,23 @@ final class PortForward implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
     PortForward(int target) throws IOException {
-        threads.submit(() -> {
+        inBackground(() -> {
             while (true) {
                 Socket outer = published.accept();
-                threads.submit(() -> forward(outer, target));
+                inBackground(() -> forward(outer, target));
             }
         });
+    }
+
+    /** Each task ends with an exception when its socket is closed. */
+    private void inBackground(Callable<Void> task) {
+        Future<Void> unused = threads.submit(task);
     }
 
     private Void forward(Socket outer, int target) throws IOException {
         try (outer;
                 Socket inner = new Socket(InetAddress.getLoopbackAddress(), target)) {
-            threads.submit(() -> copy(inner, outer));
+            inBackground(() -> copy(inner, outer));
             return copy(outer, inner);
         }
     }

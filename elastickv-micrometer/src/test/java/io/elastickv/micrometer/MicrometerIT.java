@@ -49,7 +49,13 @@ class MicrometerIT {
             await().until(() -> bytes.count() > before + 100_000);
             assertThat(gauge("replicas")).isEqualTo(8);
 
+            cluster.node(0).admin().transferLeadership(cluster.shardOf(KEY), "n2", Duration.ofSeconds(20));
+            FunctionCounter retries =
+                    meters.get("elastickv.retries").tag("node", "n0").functionCounter();
+            double retriedBefore = retries.count();
             cluster.crash(2);
+            cluster.store(0).withTimeout(Duration.ofSeconds(20)).put(KEY, KEY);
+            assertThat(retries.count()).isGreaterThan(retriedBefore);
             await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
                 assertThat(gauge("members.unreachable")).isEqualTo(2);
                 assertThat(gauge("leaders")).isEqualTo(4);

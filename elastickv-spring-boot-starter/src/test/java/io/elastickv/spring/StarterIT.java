@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -116,6 +117,33 @@ class StarterIT {
         assertThatThrownBy(() -> start("a", port, "elastickv.shards=0"))
                 .hasMessageContaining("elastickv.*: shards = 0");
         assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void instancesFindEachOtherAndOneMayStopWhenTheOthersHaveAll() {
+        List<Integer> ports = FreePorts.choose(3);
+        String[] common = {
+            "elastickv.host=127.0.0.1",
+            "elastickv.dns=localhost:" + ports.get(0),
+            "elastickv.founder=a",
+            "elastickv.shards=1",
+            "elastickv.shared-secret=0123456789abcdef"
+        };
+        try (var first = start("a", ports.get(0), common)) {
+            first.getBean(KeyValueStore.class).withTimeout(PATIENCE).put(KEY, KEY);
+            assertThat(first.getBean(NodeProbes.class).awaitDispensable(Duration.ofMillis(100)))
+                    .isNotEmpty();
+            try (var second = start("b", ports.get(1), common);
+                    var third = start("c", ports.get(2), common)) {
+                assertThat(first.getBean(ElastickvEndpoint.class)
+                                .probe("may-stop")
+                                .getStatus())
+                        .isEqualTo(200);
+                first.close();
+                assertThat(second.getBean(KeyValueStore.class).get(KEY)).isPresent();
+                assertThat(third.getBean(KeyValueStore.class).get(KEY)).isPresent();
+            }
+        }
     }
 
     @Test

@@ -17,6 +17,7 @@ final class CommandLines {
         return line.registerConverter(Durability.class, choice(Durability.class))
                 .registerConverter(StorageEngine.class, choice(StorageEngine.class))
                 .registerConverter(PlacementCommands.Rebalancing.class, choice(PlacementCommands.Rebalancing.class))
+                .registerConverter(UpgradeCommand.Action.class, choice(UpgradeCommand.Action.class))
                 .setParameterExceptionHandler((e, arguments) -> {
                     CommandLine failed = e.getCommandLine();
                     failed.getErr()

@@ -89,13 +89,12 @@ final class DemoCluster implements AutoCloseable {
 
     private String startAdapter(NodeSettings settings, ElastickvNode node) {
         RedisAdapter.Builder builder = RedisAdapter.builder(node).bind(settings.redisHost(), settings.redisPort());
-        String password = options.password();
-        if (password != null) {
-            builder.password(password);
-        }
+
         InetSocketAddress address;
         try {
-            address = resources.add(builder.start()).address();
+            address = resources.add(options.secure(builder).start()).address();
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            throw new StartException("node " + settings.name() + ": " + e.getMessage(), e);
         } catch (UncheckedIOException e) {
             throw new StartException(
                     "node " + settings.name() + ": Redis clients cannot be served at "

@@ -3,6 +3,7 @@ package io.elastickv.samples;
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.redis.RedisAdapter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -111,6 +112,15 @@ final class DemoOptions {
     private @Nullable String password;
 
     @Option(
+            names = "--redis-acl",
+            paramLabel = "FILE",
+            description = "The users of the Redis port, as in an ACL file of Redis.")
+    private @Nullable Path aclFile;
+
+    @Option(names = "--redis-tls", paramLabel = "DIR", description = "TLS for Redis clients, with files as for --tls.")
+    private @Nullable Path redisCertificates;
+
+    @Option(
             names = "--data",
             paramLabel = "DIR",
             description = "Where the data is kept; three nodes take a directory each in it. Default: a temporary "
@@ -208,6 +218,14 @@ final class DemoOptions {
     @Nullable
     String password() {
         return password;
+    }
+
+    /** Says who may use the Redis port. */
+    RedisAdapter.Builder secure(RedisAdapter.Builder builder) {
+        Optional.ofNullable(password()).ifPresent(builder::password);
+        Optional.ofNullable(aclFile).ifPresent(builder::aclFile);
+        Optional.ofNullable(redisCertificates).map(SecurityOptions::tls).ifPresent(builder::tls);
+        return builder;
     }
 
     /** {@code host:port}, with an IPv6 address in brackets. */

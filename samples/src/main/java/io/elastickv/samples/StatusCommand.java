@@ -109,7 +109,8 @@ final class StatusCommand implements Callable<Integer> {
                 "REDIS");
         for (NodeInfo node : cluster.nodes()) {
             Optional<NodeLoadInfo> load = loads == null ? Optional.empty() : loads.node(node.name());
-            String redis = node.attributes().getOrDefault("redis.address", "");
+            String redis = node.attributes()
+                    .getOrDefault("redis.address", node.attributes().getOrDefault("redis.tls-address", ""));
             table.row(
                     node.name().equals(cluster.localNode()) ? node.name() + " (this client)" : node.name(),
                     node.address(),

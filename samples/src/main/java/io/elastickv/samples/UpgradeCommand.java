@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
         description = "Prints the versions of the cluster and its nodes. After hold a later one is not activated,"
                 + " so that updated nodes can be taken back, until resume.")
 final class UpgradeCommand implements Callable<Integer> {
-    private enum Action {
+    enum Action {
         STATUS,
         HOLD,
         RESUME

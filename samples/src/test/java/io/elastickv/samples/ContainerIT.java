@@ -6,11 +6,13 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.spi.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The demo in a JVM as common container images have it: a runtime without a compiler, and little direct memory. */
@@ -51,7 +53,39 @@ class ContainerIT {
                         .hasSize(LARGE_BYTES)
                         .isEqualTo(large);
             }
-            assertThat(demo.err()).doesNotContain("OutOfMemoryError");
+            assertThat(demo.err()).contains("values off heap").doesNotContain("OutOfMemoryError");
+        }
+    }
+
+    /** CI names the other JDKs that are installed. Those that can deny {@code sun.misc.Unsafe} do. */
+    @Test
+    @EnabledIfSystemProperty(named = "other.jdk.homes", matches = ".+")
+    void theDemoRunsOnOtherJdksAndWithoutUnsafe() throws Exception {
+        for (String home : System.getProperty("other.jdk.homes").split(",")) {
+            boolean denies = Integer.parseInt(Files.readString(Path.of(home, "release"))
+                            .replaceAll("(?s).*JAVA_VERSION=\"(\\d+).*", "$1"))
+                    >= 23;
+            int port = FreePorts.row(3);
+            int redis = FreePorts.row(3);
+            String secret = "--secret=0123456789abcdef";
+            try (JarProcess demo = JarProcess.demoOn(
+                    Path.of(home),
+                    denies ? List.of("--sun-misc-unsafe-memory-access=deny") : List.of(),
+                    directory,
+                    secret,
+                    "--port=" + port,
+                    "--redis-port=" + redis)) {
+                demo.awaitReady();
+                assertThat(RespConnection.once(redis, "SET", "key", "value")).isEqualTo("OK");
+                assertThat(RespConnection.once(redis + 1, "GET", "key")).isEqualTo("value");
+                assertThat(demo.err()).contains(denies ? "keeps its values on the heap" : "values off heap");
+                // On this JDK: both have to derive the same key from the secret.
+                try (JarProcess client = JarProcess.client(
+                        directory, "", secret, "--seeds=127.0.0.1:" + port, "--timeout=30s", "upgrade", "hold")) {
+                    assertThat(client.awaitExit()).as(client.err()).isZero();
+                    assertThat(client.out()).contains(", held");
+                }
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.handshake;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.tls.PeerCertificates;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.tls.TlsSession;
@@ -66,9 +67,11 @@ public final class Handshakes implements AutoCloseable {
             return open(to, socket -> agree(socket, own, exchange(socket, own), to));
         } catch (HungUpException e) {
             Announcement peer = Announcement.ofFirstRelease(to);
-            if (own.conflictWith(peer) != null) {
+            if (own.active() > ClusterVersion.FIRST) {
                 throw e;
             }
+            String conflict = own.conflictWith(peer);
+            refuseIf(conflict == null ? null : "it hangs up, as the first release does; " + conflict, peer);
             return open(to, socket -> plain(socket, peer));
         }
     }

@@ -174,8 +174,7 @@ public final class ClusterChannel implements AutoCloseable {
      */
     public void sendGroup(String peer, int groupId, EncodedMessage message) {
         Link link = links.named(peer);
-        // Until the peer has said who it is, another node may be at its address.
-        if (link == null || link.token == 0 || !link.isOpen()) {
+        if (link == null || !link.isIdentified() || !link.isOpen()) {
             stats.messagesDropped.increment();
             return;
         }
@@ -402,7 +401,7 @@ public final class ClusterChannel implements AutoCloseable {
         if (link == null && peer.equals(config.nodeName()) && tcp.localPhysicalAddress() instanceof IpAddress own) {
             return closed ? null : links.to(own);
         }
-        return closed || (link != null && link.hasLeft()) ? null : link;
+        return closed || link == null || !link.isIdentified() ? null : link;
     }
 
     @Nullable

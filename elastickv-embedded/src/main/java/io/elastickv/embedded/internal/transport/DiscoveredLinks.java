@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.handshake.Announcement;
 import io.elastickv.embedded.internal.handshake.PeerSocket;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,6 +32,7 @@ final class DiscoveredLinks {
     private static final long CALM_INTERVAL_NANOS = 10_000_000_000L;
 
     private static final int MAX_ADDRESSES = 512;
+    private static final int PROBES_OF_SELF = 16;
 
     private final LinkContext context;
     private final LinkTable links;
@@ -39,6 +41,7 @@ final class DiscoveredLinks {
     private final @Nullable Callable<List<PeerAddress>> discovery;
     private final Set<IpAddress> probing = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Thread thread;
+    private final WarningThrottle warnings = new WarningThrottle();
     private volatile boolean stopped;
 
     // Under this object's lock.
@@ -177,16 +180,36 @@ final class DiscoveredLinks {
     private boolean isKnown(IpAddress address) {
         IpAddress node = announced.get(address);
         Link link = node == null ? null : links.at(node);
-        return link != null && link.reachable;
+        return (node != null && context.tcp().isSelf(node)) || (link != null && link.reachable);
     }
 
     private void probe(IpAddress address) {
-        try (PeerSocket socket = context.tcp().handshake(address)) {
-            answered(address, new IpAddress(socket.peer().address()));
+        try {
+            Announcement peer = ask(address);
+            // A load balancer that has led to this node may lead to others as well.
+            for (int i = 1; i < PROBES_OF_SELF && peer.node().equals(context.nodeName()); i++) {
+                peer = ask(address);
+            }
+            IpAddress node = new IpAddress(peer.address());
+            if (!context.tcp().isSelf(node) || peer.node().equals(context.nodeName())) {
+                answered(address, node);
+            } else if (warnings.pass(context.nanos())) {
+                log.warn(
+                        "{}: the node at {} announces {} as this one does; set the address of each",
+                        context.nodeName(),
+                        address,
+                        node);
+            }
         } catch (IOException e) {
             log.debug("{}: {} was discovered, and does not answer: {}", context.nodeName(), address, e.toString());
         } finally {
             probing.remove(address);
+        }
+    }
+
+    private Announcement ask(IpAddress address) throws IOException {
+        try (PeerSocket socket = context.tcp().handshake(address)) {
+            return socket.peer();
         }
     }
 

@@ -193,9 +193,12 @@ final class Link {
         return until == 0 || context.nanos() >= until;
     }
 
-    /** Whether the life of the peer that was heard last has said goodbye. */
-    boolean hasLeft() {
-        return token != 0 && token == leftToken;
+    /**
+     * Whether the node of this name is there: it has said who it is, and no goodbye. Before, another may have its
+     * address.
+     */
+    boolean isIdentified() {
+        return self || (token != 0 && token != leftToken);
     }
 
     /** Something came from the peer: who sends can be reached, and may be waiting for an answer. */

@@ -85,6 +85,12 @@ public record PeerAddress(String host, int port) {
         return canonical().equals(other.canonical());
     }
 
+    /** Whether only this machine reaches it, as far as that can be said without a name service. */
+    public boolean isLoopback() {
+        String plain = canonical().host;
+        return plain.startsWith("127.") || plain.equals("0:0:0:0:0:0:0:1");
+    }
+
     /** This place in the one way of writing that {@link #isSameAs} compares. */
     public PeerAddress canonical() {
         String lower = host.toLowerCase(Locale.ROOT);

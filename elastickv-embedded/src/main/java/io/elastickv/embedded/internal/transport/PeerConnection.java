@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.internal.handshake.PeerSocket;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.Arrays;
@@ -46,11 +47,19 @@ final class PeerConnection extends TcpConnection {
         }
         PeerConnection connection = new PeerConnection(socket, server);
         connection.in.skipNBytes(2 * Short.BYTES);
-        IpAddress peer = new IpAddress();
-        peer.readFrom(connection.in);
-        connection.peer_addr = peer;
+        connection.peer_addr = readAddress(socket, connection.in);
         socket.socket().setSoTimeout(0);
         return connection;
+    }
+
+    /** Where the peer listens; with TLS that has to be what its certificate was checked for. */
+    static IpAddress readAddress(PeerSocket socket, DataInputStream in) throws IOException {
+        IpAddress peer = new IpAddress();
+        peer.readFrom(in);
+        if (socket.tls() != null && !peer.equals(new IpAddress(socket.peer().address()))) {
+            throw new IOException("the peer has announced " + socket.peer().address() + ", and now says " + peer);
+        }
+        return peer;
     }
 
     /** The superclass asks in its constructor, before the streams are the right ones. */

@@ -105,8 +105,7 @@ final class Wires {
     void accept(PeerSocket socket) throws IOException {
         DataInputStream in = new DataInputStream(socket.in());
         int version = in.readUnsignedByte();
-        IpAddress peer = new IpAddress();
-        peer.readFrom(in);
+        IpAddress peer = PeerConnection.readAddress(socket, in);
         Link link = loops.isEmpty() ? null : links.to(peer);
         if (link == null || version != VERSION) {
             throw new IOException("no wire of version " + version + " to " + peer + " here");

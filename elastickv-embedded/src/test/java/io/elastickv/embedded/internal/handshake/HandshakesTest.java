@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.tls.TlsPolicy;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class HandshakesTest {
     private static final Duration DAY = Duration.ofDays(1);
     private static final String ACCEPTED = "accepted";
-    private static final InetSocketAddress SOMEWHERE = new InetSocketAddress("127.0.0.1", 1);
+    private static final InetSocketAddress SOMEWHERE = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
 
     @TempDir
     Path directory;

@@ -85,6 +85,7 @@ final class NamesakeIT {
         TestNode two = start(TestNode.config("n2", addresses.get(1), seeds), "second");
         awaitConnected(one, two);
         TestNode moved = start(TestNode.config("n2", addresses.get(2), seeds), "moved");
+        await().until(() -> moved.channel.isConnected("n1"));
         assertThat(ask(moved, "n1")).isEqualTo("first");
 
         two.close();

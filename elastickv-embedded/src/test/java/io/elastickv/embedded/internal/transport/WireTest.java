@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.handshake.Handshakes;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
@@ -171,7 +172,7 @@ final class WireTest {
                 Announcement.Encryption.NONE,
                 "other",
                 "127.0.0.1",
-                new InetSocketAddress("127.0.0.1", 9));
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 9));
         Socket socket = new Handshakes(() -> self, null, 1_000)
                 .connect(new InetSocketAddress(address.host(), address.port()))
                 .socket();

@@ -25,6 +25,7 @@ public final class Peers {
     private final Map<String, NodeStatus> statuses = new ConcurrentHashMap<>();
     private final Map<String, String> liveDirectories = new ConcurrentHashMap<>();
     private final Map<String, Long> sinceMillis = new ConcurrentHashMap<>();
+    private final Map<String, Long> heardMillis = new ConcurrentHashMap<>();
     private final LongSupplier wallMillis;
     private volatile @Nullable ClusterLayout layout;
 
@@ -48,6 +49,7 @@ public final class Peers {
         ClusterLayout known = layout;
         if (known == null || known.member(node).isEmpty()) {
             statuses.remove(node);
+            heardMillis.remove(node);
             if (known != null) {
                 sinceMillis.remove(node);
             }
@@ -76,6 +78,7 @@ public final class Peers {
 
     public void heard(String node, NodeStatus status) {
         statuses.put(node, status);
+        heardMillis.put(node, wallMillis.getAsLong());
         liveDirectories.put(node, status.nodeId());
     }
 
@@ -92,6 +95,13 @@ public final class Peers {
     /** Since when {@link #isUp} is as it is, in milliseconds since 1970; since now if it was never heard. */
     public long sinceMillis(String node) {
         return sinceMillis.computeIfAbsent(node, unheard -> wallMillis.getAsLong());
+    }
+
+    /**
+     * For how long {@code node} has not told its status, which only those do that take part; at most since the start.
+     */
+    public long silentMillis(String node) {
+        return node.equals(self) ? 0 : wallMillis.getAsLong() - heardMillis.getOrDefault(node, sinceMillis(self));
     }
 
     /** The zone that {@code node} says it is in; null if it has not said anything. */

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,6 +50,7 @@ public record NodeDisk(
             ClusterLayout layout = directory.layout();
             if (layout != null) {
 
+                checkAddress(config, layout);
                 checkCluster(config, layout);
             }
             return new NodeDisk(
@@ -65,6 +67,21 @@ public record NodeDisk(
         } catch (RuntimeException | Error e) {
             closeQuietly(directory);
             throw e;
+        }
+    }
+
+    /** The default address is one of the loopback interface: whoever forgets the setting has not moved there. */
+    private static void checkAddress(NodeConfig config, ClusterLayout layout) {
+        Stream<PeerAddress> known = Stream.concat(
+                layout.members().stream().map(member -> PeerAddress.parse(member.address())),
+                config.network().contacts().listed().stream());
+        if (layout.members().size() > 1
+                && config.network().address().isLoopback()
+                && known.noneMatch(PeerAddress::isLoopback)) {
+            throw new IllegalStateException("address = " + config.network().address()
+                    + ": the other members cannot reach that, and know this node at "
+                    + layout.member(config.name()).orElseThrow().address()
+                    + ". Set its address; if all have moved to this machine, also new seeds");
         }
     }
 

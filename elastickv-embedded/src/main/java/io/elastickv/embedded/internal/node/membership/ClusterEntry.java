@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.transport.TransportException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -124,12 +125,7 @@ public final class ClusterEntry {
 
     private void search(Consumer<ClusterLayout> entered, Consumer<String> refused) {
         ClusterSearch way = new ClusterSearch(
-                hello(null),
-                contacts.founder(),
-                () -> discoveredAnd(contacts.seeds()),
-                this::hasLeft,
-                channel.rpc()::call,
-                found -> {
+                hello(null), contacts.founder(), this::searched, this::hasLeft, channel.rpc()::call, found -> {
                     if (found == null) {
                         form(List.of(channel.localAddress()), entered, refused);
                     } else if (directory == null) {
@@ -140,6 +136,17 @@ public final class ClusterEntry {
                 });
         search = way;
         threads.soonAndWhile(POLL_MILLIS, way::poll);
+    }
+
+    /** Whoever looks for this node may remember it, and the discovery may be late. */
+    private Discovered searched() {
+        Discovered found = discoveredAnd(contacts.seeds());
+        List<PeerAddress> unnamed = callers().stream()
+                .filter(caller -> !found.others().contains(caller))
+                .toList();
+        return unnamed.isEmpty()
+                ? found
+                : new Discovered(found.others(), "the discovery does not name " + unnamed + ", which call this node");
     }
 
     private Discovered discoveredAnd(List<PeerAddress> listed) {
@@ -254,11 +261,13 @@ public final class ClusterEntry {
      */
     public static ChannelConfig channel(NodeConfig config, @Nullable NodeDirectory directory, ClusterVersion version) {
         long incarnation = directory == null ? System.currentTimeMillis() : directory.incarnation();
+        NodeConfig.Contacts contacts = config.network().contacts();
+        ClusterLayout known = directory == null ? null : directory.layout();
         return ChannelConfig.builder(
                         "elastickv", config.name(), config.network().address(), incarnation)
-                .seeds(contacts(config, directory == null ? null : directory.layout()))
+                .seeds(known == null ? contacts.listed() : addresses(known))
                 .bindAddress(config.network().bindAddress())
-                .discovery(config.network().contacts().discovery())
+                .discovery(known == null ? contacts.discovery() : discoveryOfMember(contacts, known))
                 .tls(config.network().tls())
                 .version(version)
                 .storageless(config.storageless())
@@ -267,15 +276,13 @@ public final class ClusterEntry {
                 .build();
     }
 
-    /** Where to look for the cluster, if {@code known} is what the node's directory says of it. */
-    private static List<PeerAddress> contacts(NodeConfig config, @Nullable ClusterLayout known) {
-        // Both: the members may have moved, and the lists may say where to.
-        List<PeerAddress> listed = config.network().contacts().listed();
-        return known == null
-                ? listed
-                : Stream.concat(addresses(known).stream(), listed.stream())
-                        .distinct()
-                        .toList();
+    /** The lists may say where the members have moved to, or name second addresses of them, as a discovery may. */
+    private static @Nullable Callable<List<PeerAddress>> discoveryOfMember(
+            NodeConfig.Contacts contacts, ClusterLayout known) {
+        List<PeerAddress> unknown = contacts.listed().stream()
+                .filter(address -> known.members().stream().noneMatch(member -> member.isAt(address)))
+                .toList();
+        return contacts.discovery() != null || unknown.isEmpty() ? contacts.discovery() : () -> unknown;
     }
 
     private static List<PeerAddress> addresses(ClusterLayout layout) {

@@ -44,6 +44,9 @@ public final class Membership implements Greeting.Members {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
+    /** Longer than it takes to hear of a member that is up, also after a start. */
+    private static final long GONE_MILLIS = 5_000;
+
     private final String self;
     private final @Nullable NodeDirectory directory;
     private final @Nullable LocalReplicas replicas;
@@ -168,6 +171,11 @@ public final class Membership implements Greeting.Members {
             }
             then.run();
         });
+    }
+
+    /** Whether a member has been away for so long that a node elsewhere may take its place. */
+    public boolean isGone(String member) {
+        return peers.silentMillis(member) >= GONE_MILLIS;
     }
 
     /** Another node knows these directories that followed lost ones; not necessarily news. */

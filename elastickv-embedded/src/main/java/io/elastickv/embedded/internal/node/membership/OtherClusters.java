@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Notices that this node has founded a cluster although it belongs to another one: it had lost its directory, and was
  * up before anybody who remembers it. It leaves the new cluster then, if that is empty or was founded only just now,
- * and if the other one is there again: a new cluster must not end because a forgotten node of an old one turns up,
- * which serves nobody.
+ * and if its discovery names the other one or that is there again: a new cluster must not end because a forgotten node
+ * of an old one turns up, which serves nobody.
  */
 public final class OtherClusters {
 
@@ -138,7 +138,9 @@ public final class OtherClusters {
                             Hello::decode)
                     .get(2 * TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
             ClusterLayout other = hello.layout();
-            return other != null && isMissed(self, own, other, discovered) && isServing(channel, self, other)
+            return other != null
+                            && isMissed(self, own, other, discovered)
+                            && (discovered || isServing(channel, self, other))
                     ? hello
                     : null;
         } catch (TransportException | ExecutionException | TimeoutException e) {

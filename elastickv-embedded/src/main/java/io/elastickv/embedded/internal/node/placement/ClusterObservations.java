@@ -120,7 +120,7 @@ final class ClusterObservations implements Observations {
                                 peers.isUp(name) && said != null, // or it would be taken for one in no zone
                                 peers.sinceMillis(name),
                                 said == null ? "" : said,
-                                reports.freeBytes(name),
+                                router.fullNodes().contains(name) ? 0 : reports.freeBytes(name),
                                 movedTo(member)));
             }
         }

@@ -39,7 +39,7 @@ final class JoinServer {
     void answer(Join join, Consumer<Answer> answer) {
         // A member that lost its directory is taken for itself, as when it comes back with the seeds.
         ClusterLayout known = membership.layout();
-        Member former = known == null || !join.discovers()
+        Member former = known == null || !join.discovers() || !membership.isGone(join.name())
                 ? null
                 : known.member(join.name()).orElse(null);
         PeerAddress address = former == null ? join.address() : new PeerAddress(former.host(), former.port());
