@@ -80,7 +80,7 @@ class WaitingTest {
         for (CompletableFuture<?> early : List.of(refused, batch)) {
             assertThatThrownBy(() -> early.get(10, TimeUnit.SECONDS))
                     .hasCauseInstanceOf(UnavailableException.class)
-                    .hasMessageContaining("not all nodes of the cluster run a version");
+                    .hasMessageContaining("needs all nodes on 0.1");
         }
         CompletableFuture<Long> waiting = store.async().increment(KEY, 1, Expiry.after(Duration.ofHours(1)));
         assertThat(waiting).isNotDone();
