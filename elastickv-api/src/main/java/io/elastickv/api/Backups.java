@@ -2,6 +2,7 @@ package io.elastickv.api;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.BiConsumer;
 
 /**
  * Backups of the whole cluster in one file: the keys, their values and the times at which they expire. Versions are not
@@ -48,4 +49,12 @@ public interface Backups {
      * @throws InvalidRequestException as {@link #importFrom} does
      */
     BackupInfo verify(Path file);
+
+    /**
+     * Shows the keys that begin with {@code prefix}, and their values, as they all were at one moment. It costs an
+     * {@linkplain #exportTo export} of the whole store into a temporary file, and heap for the keys that it shows.
+     */
+    default void scan(Bytes prefix, Duration timeout, BiConsumer<Bytes, Bytes> visitor) {
+        throw new UnsupportedOperationException("scan");
+    }
 }

@@ -79,7 +79,10 @@ public final class Batch {
     private final List<Requirement> requirements;
     private final List<Action> steps;
 
-    private Batch(List<Requirement> requirements, List<Action> steps) {
+    private final List<Fence> fences;
+
+    private Batch(List<Requirement> requirements, List<Action> steps, List<Fence> fences) {
+        this.fences = List.copyOf(fences);
         this.requirements = List.copyOf(requirements);
         this.steps = List.copyOf(steps);
     }
@@ -92,6 +95,11 @@ public final class Batch {
     /** The conditions, in the order given. */
     public List<Requirement> requirements() {
         return requirements;
+    }
+
+    /** The grants that have to be held. */
+    public List<Fence> fences() {
+        return fences;
     }
 
     /** The steps, in the order given. */
@@ -113,12 +121,15 @@ public final class Batch {
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof Batch that && requirements.equals(that.requirements) && steps.equals(that.steps);
+        return other instanceof Batch that
+                && requirements.equals(that.requirements)
+                && steps.equals(that.steps)
+                && fences.equals(that.fences);
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(requirements, steps);
+        return Objects.hash(requirements, steps, fences);
     }
 
     @Override
@@ -131,6 +142,7 @@ public final class Batch {
 
         private final List<Requirement> requirements = new ArrayList<>();
         private final List<Action> steps = new ArrayList<>();
+        private final List<Fence> fences = new ArrayList<>();
 
         private Builder() {}
 
@@ -138,6 +150,15 @@ public final class Batch {
         public Builder require(Bytes key, Condition condition) {
             requirements.add(new Requirement(
                     Objects.requireNonNull(key, "key"), Objects.requireNonNull(condition, "condition")));
+            return this;
+        }
+
+        /**
+         * The batch takes effect only while this grant is held. That costs nothing if the name has the hash tag of the
+         * keys, and otherwise a transaction.
+         */
+        public Builder require(Fence fence) {
+            fences.add(Objects.requireNonNull(fence, "fence"));
             return this;
         }
 
@@ -192,7 +213,7 @@ public final class Batch {
 
         /** The batch as collected so far. */
         public Batch build() {
-            return new Batch(requirements, steps);
+            return new Batch(requirements, steps, fences);
         }
     }
 }

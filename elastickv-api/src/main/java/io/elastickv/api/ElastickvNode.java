@@ -21,6 +21,31 @@ public interface ElastickvNode extends AutoCloseable {
         return store().async();
     }
 
+    /** The map of this name, which may be any text of up to 256 characters. */
+    default <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
+        throw new UnsupportedOperationException("map");
+    }
+
+    /** The changes of a key of the store. */
+    default Watch<Bytes, Bytes> watch(Bytes key) {
+        throw new UnsupportedOperationException("watch");
+    }
+
+    /** The changes of all keys that begin so. Their state, after a reset, takes a scan of the whole store. */
+    default Watch<Bytes, Bytes> watchPrefix(Bytes prefix) {
+        throw new UnsupportedOperationException("watchPrefix");
+    }
+
+    /** Locks, semaphores, latches and elections. */
+    default Coordination coordination() {
+        throw new UnsupportedOperationException("coordination");
+    }
+
+    /** Functions that run where their key is. */
+    default Functions functions() {
+        throw new UnsupportedOperationException("functions");
+    }
+
     /** The cluster as this node sees it. */
     ClusterView cluster();
 

@@ -5,6 +5,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The store, blocking: each call returns its result or throws. {@link #async()} is the same store with futures.
@@ -178,6 +180,24 @@ public interface KeyValueStore {
      * {@code CROSS_SLOT} says if the keys are in different slots
      */
     BatchResult execute(Batch batch);
+
+    /**
+     * Runs {@code body} as one strictly serializable transaction over keys of any slots, and returns what it returns.
+     * After a conflict it runs again, so it must have no side effects. What it throws is passed on, and nothing is
+     * written.
+     *
+     * @throws OverloadedException if it has not got through within the timeout
+     */
+    default <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
+        throw new UnsupportedOperationException("transact");
+    }
+
+    /**
+     * Reads up to {@link Transaction#MAX_KEYS} keys of any slots at one moment. Their writers may have to wait for it.
+     */
+    default Map<Bytes, VersionedValue> snapshot(Collection<Bytes> keys) {
+        throw new UnsupportedOperationException("snapshot");
+    }
 
     /**
      * Returns about {@code limit} keys (1 to 10,000) from {@code cursor} on; see {@link ScanCursor} for what a scan
