@@ -1,5 +1,7 @@
 package io.elastickv.embedded;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.elastickv.embedded.history.HistoryLines;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
@@ -8,6 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
 
 /** One {@link ProcessNode} from its start to its end. Thread-safe. */
 final class ProcessMember {
@@ -85,6 +90,17 @@ final class ProcessMember {
         this.reader = new Thread(this::listen, "output-of-" + name);
         reader.setDaemon(true);
         reader.start();
+    }
+
+    /** Compiles changed sources of the library, for the setting {@code patch}. */
+    static Path compilePatch(List<Path> sources, Path directory) throws IOException {
+        Path classes = Files.createDirectories(directory.resolve("classes"));
+        Stream<String> options = Stream.of("-proc:none", "-cp", CLASS_PATH, "-d", classes.toString());
+        String[] arguments =
+                Stream.concat(options, sources.stream().map(Path::toString)).toArray(String[]::new);
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments))
+                .isZero();
+        return classes;
     }
 
     private void listen() {

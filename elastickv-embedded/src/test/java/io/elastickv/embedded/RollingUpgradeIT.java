@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -93,14 +92,12 @@ final class RollingUpgradeIT {
     /** Compiles only the files that the patch changes. */
     private Path buildNextVersion() throws IOException, InterruptedException {
         Path sources = directory.resolve("sources");
-        Path classes = Files.createDirectories(directory.resolve("classes"));
-        List<String> javac =
-                new ArrayList<>(List.of("-proc:none", "-cp", ProcessMember.CLASS_PATH, "-d", classes.toString()));
+        List<Path> changed = new ArrayList<>();
         for (String line : Files.readAllLines(PATCH)) {
             if (line.startsWith("+++ b/")) {
                 String file = line.substring("+++ b/".length());
                 Files.createDirectories(sources.resolve(file).getParent());
-                javac.add(Files.copy(Path.of("..", file), sources.resolve(file)).toString());
+                changed.add(Files.copy(Path.of("..", file), sources.resolve(file)));
             }
         }
         Process git = new ProcessBuilder("git", "apply", PATCH.toString())
@@ -108,8 +105,7 @@ final class RollingUpgradeIT {
                 .start();
         assertThat(git.getErrorStream()).hasContent("");
         assertThat(git.waitFor()).isZero();
-        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, javac.toArray(String[]::new)))
-                .isZero();
+        Path classes = ProcessMember.compilePatch(changed, directory);
         // Where the jar's relocated JGroups looks, and where the stock one does when the test runs from an IDE.
         for (String place : List.of("io/elastickv/embedded/internal/shaded", "")) {
             Path jgroups = Files.createDirectories(classes.resolve(place)).resolve("JGROUPS_VERSION.properties");

@@ -3,22 +3,29 @@ package io.elastickv.embedded.internal.backup;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.BackupInfo;
 import io.elastickv.api.Backups;
+import io.elastickv.api.Bytes;
 import io.elastickv.api.ImportMode;
 import io.elastickv.api.ImportResult;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.NodeRpc;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -118,6 +125,27 @@ public final class BackupService implements Backups, AutoCloseable {
     @Override
     public BackupInfo verify(Path file) {
         return Importer.verify(files, file.toAbsolutePath());
+    }
+
+    @Override
+    public void scan(Bytes prefix, Duration timeout, BiConsumer<Bytes, Bytes> visitor) {
+        try {
+            Path file = Files.createTempDirectory("elastickv-scan-").resolve("export");
+            try {
+                exportTo(file, timeout);
+                Set<Bytes> shown = new HashSet<>();
+                new BackupContents(files, file).forEach((key, value, expiresAtMillis) -> {
+                    if (ReservedKeys.startsWith(key, UnsafeBytes.array(prefix)) && shown.add(UnsafeBytes.wrap(key))) {
+                        visitor.accept(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value));
+                    }
+                });
+            } finally {
+                Files.deleteIfExists(file);
+                Files.deleteIfExists(file.getParent());
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("a scan of one moment needs a temporary file; set java.io.tmpdir", e);
+        }
     }
 
     private static long deadline(Duration timeout) {

@@ -78,21 +78,20 @@ final class Importer {
 
     /** See {@link io.elastickv.api.Backups#importFrom}. */
     ImportResult run(Path file, ImportMode mode, long deadlineNanos) {
-        BackupInfo info = verify(files, file);
+        BackupContents contents = new BackupContents(files, file);
+        BackupInfo info = contents.info();
         if (mode == ImportMode.INTO_EMPTY) {
             checkEmpty(deadlineNanos);
         }
         RepeatedWrites writes = new RepeatedWrites(store, deadlineNanos, nodeClosed);
-        try (BackupReader reader = BackupReader.open(files, file)) {
+        try {
             Map<Integer, List<Entry>> bySlot = new LinkedHashMap<>();
             long[] gathered = new long[1];
-            BackupInfo again = reader.read(block -> {
-                block.forEach((key, value, expiresAtMillis) -> {
-                    Entry entry = new Entry(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value), expiresAtMillis);
-                    bySlot.computeIfAbsent(KeySlot.of(key), slot -> new ArrayList<>())
-                            .add(entry);
-                    gathered[0] += entry.bytes() + 2L * BackupFormat.ENTRY_HEADER_BYTES;
-                });
+            contents.forEach((key, value, expiresAtMillis) -> {
+                Entry entry = new Entry(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value), expiresAtMillis);
+                bySlot.computeIfAbsent(KeySlot.of(key), slot -> new ArrayList<>())
+                        .add(entry);
+                gathered[0] += entry.bytes() + 2L * BackupFormat.ENTRY_HEADER_BYTES;
                 if (gathered[0] >= GATHER_BYTES) {
                     bySlot.values().forEach(entries -> write(entries, writes));
                     bySlot.clear();
@@ -101,10 +100,7 @@ final class Importer {
             });
             bySlot.values().forEach(entries -> write(entries, writes));
             writes.awaitAll();
-            if (!again.equals(info)) {
-                throw new InvalidRequestException(
-                        InvalidRequestException.Reason.DAMAGED, "file " + file + ": it changed while it was read");
-            }
+
         } catch (RuntimeException e) {
             throw partly(file, info, writes, e);
         }

@@ -6,7 +6,6 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -262,6 +261,11 @@ public sealed interface Command extends Encodable {
         }
     }
 
+    /** The commands of watches, locks and transactions, which name their slot. */
+    sealed interface OnSlot extends Command permits TransactionCommand, LeaseCommand, WatchCommand {
+        int slot();
+    }
+
     /** Deletes every key of the shard. Answered by {@link CommandResult.Done}. */
     record Clear() implements Command {
         @Override
@@ -292,15 +296,6 @@ public sealed interface Command extends Encodable {
                 throw new IllegalArgumentException("session owner of " + bytes.length + " bytes");
             }
             return bytes;
-        }
-
-        static OpenSession read(ByteReader in) {
-            byte[] bytes = in.getBytes(CommandLimits.MAX_OWNER_BYTES);
-            String owner = new String(bytes, UTF_8);
-            if (!Arrays.equals(owner.getBytes(UTF_8), bytes)) {
-                throw new MalformedMessageException("session owner is not UTF-8");
-            }
-            return new OpenSession(owner);
         }
     }
 
@@ -685,7 +680,7 @@ public sealed interface Command extends Encodable {
             case 6 -> new DeleteAll(Fields.keys(in));
             case 7 -> AtomicBatch.read(in);
             case 8 -> new Clear();
-            case 9 -> OpenSession.read(in);
+            case 9 -> new OpenSession(Fields.owner(in));
             case 10 -> new AdvanceTime(in.getZigzag());
             case 11 -> new EvictExpired(Fields.keys(in));
             case 12 -> SplitShard.read(in);
@@ -697,6 +692,13 @@ public sealed interface Command extends Encodable {
             case 21 -> AbsorbPart.read(in);
             case 24 -> IncrementOrCreate.read(in);
             case 32 -> new ClearAround(Fields.slot(in));
+            case 40 -> TransactionCommand.Prepare.read(in);
+            case 41 -> TransactionCommand.Commit.read(in);
+            case 42 -> new TransactionCommand.Resolve(TransactionId.read(in), in.getBoolean());
+            case 43 -> new TransactionCommand.Finish(TransactionId.read(in), Fields.slot(in), in.getBoolean());
+            case 44 -> new TransactionCommand.Forget(TransactionId.read(in));
+            case 45 -> LeaseCommand.read(in);
+            case 46 -> new WatchCommand(Fields.slot(in), KeySelector.read(in));
             default -> throw new MalformedMessageException("command of type " + type);
         };
     }

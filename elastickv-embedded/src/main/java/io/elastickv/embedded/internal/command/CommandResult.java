@@ -255,6 +255,48 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
+    /** A transaction has locked a key; nothing changed. */
+    record Blocked(Blocker blocker) implements CommandResult {
+
+        @Override
+        public int type() {
+            return 40;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.put(blocker);
+        }
+    }
+
+    /** What has become of a transaction, if anything has, at this time of its primary slot's log. */
+    record Decided(boolean committed, boolean aborted, long millis) implements CommandResult {
+
+        @Override
+        public int type() {
+            return 41;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putBoolean(committed).putBoolean(aborted).putVarint(millis);
+        }
+    }
+
+    /** The token of a ticket, or {@link Ticket#WAITING} and the like. */
+    record Leased(long token) implements CommandResult {
+
+        @Override
+        public int type() {
+            return 42;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putZigzag(token);
+        }
+    }
+
     /** Reads type and body. */
     static CommandResult read(ByteReader in) {
         int type = in.getByte();
@@ -275,6 +317,9 @@ public sealed interface CommandResult extends Encodable {
             case 14 -> new ShardSplit(in.getVarint());
             case 16 -> new TooLarge(in.getVarint());
             case 32 -> new Cleared(Fields.slot(in), Fields.slot(in));
+            case 40 -> new Blocked(Blocker.read(in));
+            case 41 -> new Decided(in.getBoolean(), in.getBoolean(), in.getVarint());
+            case 42 -> new Leased(in.getZigzag());
             default -> throw new MalformedMessageException("result of type " + type);
         };
     }

@@ -7,6 +7,9 @@ import io.elastickv.embedded.internal.codec.MalformedMessageException;
 /** What a write does to the expiry of its key. */
 public sealed interface ExpiryChange extends Encodable {
 
+    /** In the place of a time: the writer deletes instead. */
+    long EXPIRED_ALREADY = -1;
+
     /** The key does not expire. */
     ExpiryChange NEVER = new Never();
 
@@ -80,5 +83,21 @@ public sealed interface ExpiryChange extends Encodable {
             case 3 -> new At(in.getZigzag());
             default -> throw new MalformedMessageException("expiry of type " + type);
         };
+    }
+
+    /** The time at which a key expires after a change: 0 for never, or {@link #EXPIRED_ALREADY}. */
+    static long timeAfter(ExpiryChange change, long old, long now) {
+        if (change instanceof Never) {
+            return 0;
+        }
+        if (change instanceof Keep) {
+            return old;
+        }
+        if (change instanceof After after) {
+            long time = now + after.millis();
+            return time < 0 ? Long.MAX_VALUE : time;
+        }
+        long time = ((At) change).epochMillis();
+        return time <= now ? EXPIRED_ALREADY : time;
     }
 }

@@ -1,7 +1,11 @@
 package io.elastickv.embedded.internal.command;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import java.util.Arrays;
 import java.util.List;
 
 /** Fields that many commands, queries and results have, read within their limits. */
@@ -27,5 +31,15 @@ final class Fields {
 
     static void putKeys(ByteWriter out, List<byte[]> keys) {
         out.putVarint(keys.size()).putEach(keys, out::putBytes);
+    }
+
+    /** The name of a node. */
+    static String owner(ByteReader in) {
+        byte[] bytes = in.getBytes(CommandLimits.MAX_OWNER_BYTES);
+        String owner = new String(bytes, UTF_8);
+        if (!Arrays.equals(owner.getBytes(UTF_8), bytes)) {
+            throw new MalformedMessageException("the owner is not UTF-8");
+        }
+        return owner;
     }
 }

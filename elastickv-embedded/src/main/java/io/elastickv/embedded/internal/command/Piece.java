@@ -13,7 +13,7 @@ import java.util.List;
  *
  * @param logTimeMillis the log's time of the old owner: what was expired there stays so
  * @param versionFloor no version that the old owner gave in these slots is larger
- * @param entries of these slots, those left out that were expired
+ * @param entries of these slots, also expired ones: a watch has yet to be told of them
  * @param sessions all of the old owner
  */
 public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, List<Session> sessions) {

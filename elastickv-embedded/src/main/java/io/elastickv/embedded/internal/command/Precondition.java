@@ -93,6 +93,20 @@ public sealed interface Precondition extends Encodable {
         }
     }
 
+    /** The key is the queue of a lock, in which this token is held. Only as a requirement of a batch. */
+    record Held(long token) implements Precondition {
+
+        @Override
+        public int type() {
+            return 6;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putVarint(token);
+        }
+    }
+
     /** Reads type and body. */
     static Precondition read(ByteReader in) {
         int type = in.getByte();
@@ -103,6 +117,7 @@ public sealed interface Precondition extends Encodable {
             case 3 -> new VersionIs(in.getVarint());
             case 4 -> new ValueIs(Fields.value(in));
             case 5 -> new Unchanged(in.getVarint(), in.getVarint());
+            case 6 -> new Held(in.getVarint());
             default -> throw new MalformedMessageException("precondition of type " + type);
         };
     }

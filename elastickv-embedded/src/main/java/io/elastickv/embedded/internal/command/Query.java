@@ -189,6 +189,11 @@ public sealed interface Query extends Encodable {
         }
     }
 
+    /** A query that names its slot. */
+    sealed interface OnSlot extends Query permits SlotQuery {
+        int slot();
+    }
+
     private static void checkSlot(int slot) {
         if (slot < 0 || slot >= ScanPosition.SLOTS) {
             throw new IllegalArgumentException("slot = " + slot);
@@ -214,6 +219,10 @@ public sealed interface Query extends Encodable {
             case 7 -> new SlotKeys(Fields.slot(in), in.getVarint(Integer.MAX_VALUE));
             case 8 -> new RandomKey(in.getLong());
             case 9 -> new CountSlots(Fields.slot(in), Fields.slot(in));
+            case 10 -> SlotQuery.Entries.read(in);
+            case 11 -> SlotQuery.Changes.read(in);
+            case 12 -> new SlotQuery.Observe(Fields.slot(in), Fields.keys(in), in.getBoolean());
+            case 13 -> new SlotQuery.Turn(Fields.slot(in), in.getBytes(LeaseCommand.MAX_NAME_BYTES), in.getLong());
             default -> throw new MalformedMessageException("query of type " + type);
         };
     }

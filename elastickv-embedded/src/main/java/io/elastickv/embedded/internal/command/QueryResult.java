@@ -206,6 +206,23 @@ public sealed interface QueryResult extends Encodable {
         }
     }
 
+    /** A transaction may have written a key, and has not finished. */
+    record Blocked(Blocker blocker) implements QueryResult {
+
+        @Override
+        public int type() {
+            return 11;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.put(blocker);
+        }
+    }
+
+    /** The answer to a {@link Query.OnSlot}. */
+    sealed interface OnSlot extends QueryResult permits SlotAnswer {}
+
     /** Reads type and body. */
     static QueryResult read(ByteReader in) {
         int type = in.getByte();
@@ -220,6 +237,11 @@ public sealed interface QueryResult extends Encodable {
             case 8 -> new NeedsTime(in.getVarint());
             case 9 -> new Counted(in.getVarint(), Fields.slot(in));
             case 10 -> new TooLarge();
+            case 11 -> new Blocked(Blocker.read(in));
+            case 12 -> SlotAnswer.Entries.read(in);
+            case 13 -> SlotAnswer.Changes.read(in);
+            case 14 -> SlotAnswer.Observed.read(in);
+            case 15 -> new SlotAnswer.Turn(in.getZigzag(), in.getBoolean(), Fields.owner(in));
             default -> throw new MalformedMessageException("query result of type " + type);
         };
     }

@@ -30,6 +30,10 @@ public final class MemoryGuard {
     /** Of the data that filled the node: below that there is room again. */
     private static final double RELIEVED = 0.9;
 
+    /** Off heap, too, the keys of maps are indexed on the heap. */
+    private static final long HEAP_BYTES =
+            MemoryLimits.heapDataBytes(Runtime.getRuntime().maxMemory());
+
     private final String node;
     private final long limitBytes;
     private final LongSupplier storedBytes;
@@ -82,7 +86,9 @@ public final class MemoryGuard {
     /** To be called several times a second; returns whether {@link #isFull} has changed. */
     public boolean poll() {
         long stored = storedBytes.getAsLong();
-        boolean now = processBytes == null ? reaches(stored, limitBytes) : fillsProcess(stored, processBytes);
+        boolean now = processBytes == null
+                ? reaches(stored, limitBytes)
+                : (fillsProcess(stored, processBytes) || reaches(StoredBytes.HEAP.total(), HEAP_BYTES));
         if (now == full) {
             return false;
         }

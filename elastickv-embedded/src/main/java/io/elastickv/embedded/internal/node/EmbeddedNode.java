@@ -1,13 +1,19 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.Backups;
+import io.elastickv.api.Bytes;
 import io.elastickv.api.CallMetrics;
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterView;
+import io.elastickv.api.Codec;
+import io.elastickv.api.Coordination;
+import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Functions;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NodeMetrics;
+import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.backup.BackupService;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.Callbacks;
@@ -48,6 +54,7 @@ import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.Store;
+import io.elastickv.embedded.internal.transaction.Transactions;
 import io.elastickv.embedded.internal.transport.ChannelListener;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
@@ -78,6 +85,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     private final Router router;
     private final Callbacks callbacks;
     private final Store store;
+    private final NodeServices services;
     private final LocalClusterView view;
     private final EventDispatcher events;
     private final NodeThreads threads;
@@ -123,7 +131,8 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         // Whoever hears that this node's catalog is old answers with what it knows.
         Throttle asksOthers = new Throttle(this::tellStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
-        this.store = new Store(router, callbacks.completing(), config.calls().requestTimeout());
+        this.store = new Store(
+                router, callbacks.completing(), config.calls().requestTimeout(), new Transactions(config.wallMillis()));
         this.events = new EventDispatcher(callbacks.executor());
         // What the placement measures must not depend on somebody who sets the machine's clock.
         SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);
@@ -144,6 +153,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 lifecycle::isOpen,
                 this::tellStatus,
                 this::refuse);
+        this.services = new NodeServices(context, store, membership::clusterId);
         this.backups = new BackupService(new BackupService.Node(
                 config.name(),
                 channel.rpc(),
@@ -244,6 +254,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         new Evictor(shards.values(), threads.readers(), clock, System::nanoTime).begin(threads, lifecycle::isOpen);
         new SessionKeeper(shards.values(), version, ReplicaGroup::clockMillis).begin(threads);
         callbacks.begin(threads);
+        services.begin();
         placement.begin(threads);
         threads.every(STATUS_MILLIS, backups::expire);
         threads.everyUnlessIdle(
@@ -409,6 +420,31 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     }
 
     @Override
+    public <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
+        return services.map(name, keys, values);
+    }
+
+    @Override
+    public Watch<Bytes, Bytes> watch(Bytes key) {
+        return services.watch(key, true);
+    }
+
+    @Override
+    public Watch<Bytes, Bytes> watchPrefix(Bytes prefix) {
+        return services.watch(prefix, false);
+    }
+
+    @Override
+    public Coordination coordination() {
+        return services.coordination.view();
+    }
+
+    @Override
+    public Functions functions() {
+        return services.functions;
+    }
+
+    @Override
     public ClusterView cluster() {
         return view;
     }
@@ -481,6 +517,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     }
 
     private void end(Lifecycle.State before) {
+        services.coordination.close();
         entry.stop();
         if (before == Lifecycle.State.OPEN) {
             departure.begin();

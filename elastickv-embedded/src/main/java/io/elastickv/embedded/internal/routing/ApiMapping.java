@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.routing;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
 import io.elastickv.api.Expiry;
@@ -13,8 +15,10 @@ import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.LeaseCommand;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -24,7 +28,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Arguments of the API checked and made commands' parts; results of commands made the API's. */
-final class ApiMapping {
+public final class ApiMapping {
 
     private ApiMapping() {}
 
@@ -54,7 +58,7 @@ final class ApiMapping {
         return Precondition.ALWAYS;
     }
 
-    static ExpiryChange toCommand(Expiry expiry) {
+    public static ExpiryChange toCommand(Expiry expiry) {
         Objects.requireNonNull(expiry, "expiry");
         if (expiry instanceof Expiry.Keep) {
             return ExpiryChange.KEEP;
@@ -82,7 +86,7 @@ final class ApiMapping {
         return value == null ? Optional.empty() : Optional.of(toApiValue(value));
     }
 
-    static VersionedValue toApiValue(StoredValue value) {
+    public static VersionedValue toApiValue(StoredValue value) {
         return new VersionedValue(UnsafeBytes.wrap(value.value()), value.version(), instant(value.expiresAtMillis()));
     }
 
@@ -100,17 +104,20 @@ final class ApiMapping {
 
     // ---- checks
 
-    static byte[] checkKey(Bytes key) {
+    public static byte[] checkKey(Bytes key) {
         byte[] bytes = UnsafeBytes.array(key);
         if (bytes.length == 0 || bytes.length > Limits.MAX_KEY_BYTES) {
             throw invalid(
                     Reason.INVALID_ARGUMENT,
                     "key length = " + bytes.length + " bytes: must be within 1-" + Limits.MAX_KEY_BYTES);
         }
+        if (ReservedKeys.isSystem(bytes)) {
+            throw invalid("key: its first eight bytes are reserved for the state of locks and transactions");
+        }
         return bytes;
     }
 
-    static byte[] checkValue(Bytes value) {
+    public static byte[] checkValue(Bytes value) {
         byte[] bytes = UnsafeBytes.array(value);
         if (bytes.length > Limits.MAX_VALUE_BYTES) {
             throw invalid(
@@ -153,5 +160,18 @@ final class ApiMapping {
 
     static InvalidRequestException invalid(Reason reason, String message) {
         return new InvalidRequestException(reason, message);
+    }
+
+    public static InvalidRequestException invalid(String message) {
+        return invalid(Reason.INVALID_ARGUMENT, message);
+    }
+
+    /** Of a lock, a latch and the like. */
+    public static byte[] checkName(String name) {
+        byte[] bytes = name.getBytes(UTF_8);
+        if (bytes.length == 0 || bytes.length > LeaseCommand.MAX_NAME_BYTES) {
+            throw invalid("name of " + bytes.length + " bytes: must have 1 to " + LeaseCommand.MAX_NAME_BYTES);
+        }
+        return bytes;
     }
 }

@@ -19,6 +19,7 @@ import io.elastickv.api.ScanPage;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -48,26 +49,13 @@ final class AsyncStore implements AsyncKeyValueStore {
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> run(Supplier<Call<T>> operation) {
-        CompletableFuture<T> future = new CompletableFuture<>();
         Call<T> call;
         try {
             call = operation.get();
         } catch (ElastickvException | IllegalArgumentException | NullPointerException e) {
-            future.completeExceptionally(e);
-            return future;
+            return CompletableFuture.failedFuture(e);
         }
-        store.start(call, false, new Completion<>() {
-            @Override
-            public void success(T result) {
-                store.callback(() -> future.complete(result));
-            }
-
-            @Override
-            public void failure(ElastickvException failure) {
-                store.callback(() -> future.completeExceptionally(failure));
-            }
-        });
-        return future;
+        return store.future(call);
     }
 
     @Override
@@ -177,7 +165,9 @@ final class AsyncStore implements AsyncKeyValueStore {
 
     @Override
     public CompletableFuture<BatchResult> execute(Batch batch) {
-        return run(() -> MultiKeyCalls.execute(batch));
+        return Futures.guarded(() -> batch.fences().isEmpty()
+                ? store.future(MultiKeyCalls.execute(batch))
+                : store.acrossSlots().executeFenced(store, batch));
     }
 
     @Override

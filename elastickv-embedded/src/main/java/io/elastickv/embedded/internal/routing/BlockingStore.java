@@ -12,22 +12,21 @@ import io.elastickv.api.KeyInfo;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.MultiPutResult;
-import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
-import io.elastickv.api.UnavailableException;
+import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.raft.EventLoop;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The blocking view: the caller's thread waits for the loop itself, without another hand-over. */
@@ -50,14 +49,9 @@ final class BlockingStore implements KeyValueStore {
     }
 
     private <T extends @Nullable Object> T run(Call<T> call, boolean changes) {
-        if (EventLoop.isOnAny()) {
-            throw new IllegalStateException(
-                    "a blocking call on " + Thread.currentThread().getName()
-                            + ", a thread of the node that must answer it, would wait for itself: call async(), or on"
-                            + " another thread");
-        }
+        CallerThread.checkMayBlock();
         Waiter<T> waiter = new Waiter<>(changes);
-        store.start(call, true, waiter);
+        store.startPatiently(call, waiter);
         return waiter.await();
     }
 
@@ -93,8 +87,7 @@ final class BlockingStore implements KeyValueStore {
             while (!done) {
                 LockSupport.park(this);
                 if (Thread.currentThread().isInterrupted() && !done) {
-                    String message = "the waiting thread was interrupted";
-                    throw changes ? new OutcomeUnknownException(message) : new UnavailableException(message);
+                    throw CallerThread.interrupted(changes);
                 }
             }
             ElastickvException cause = failure;
@@ -222,7 +215,19 @@ final class BlockingStore implements KeyValueStore {
 
     @Override
     public BatchResult execute(Batch batch) {
-        return run(MultiKeyCalls.execute(batch), true);
+        return batch.fences().isEmpty()
+                ? run(MultiKeyCalls.execute(batch), true)
+                : store.await(true, here -> here.async().execute(batch));
+    }
+
+    @Override
+    public <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
+        return store.acrossSlots().transact(store, body);
+    }
+
+    @Override
+    public Map<Bytes, VersionedValue> snapshot(Collection<Bytes> keys) {
+        return store.acrossSlots().snapshot(store, keys);
     }
 
     @Override

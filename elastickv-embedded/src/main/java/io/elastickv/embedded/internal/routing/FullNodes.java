@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.TransactionCommand;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -45,6 +46,12 @@ public final class FullNodes {
     }
 
     private static boolean stores(Object command) {
+        if (command instanceof TransactionCommand.Prepare prepare) {
+            return stores(prepare.batch());
+        }
+        if (command instanceof TransactionCommand.Commit commit) {
+            return stores(commit.batch());
+        }
         if (command instanceof Command.AtomicBatch batch) {
             return batch.steps().stream().anyMatch(FullNodes::stores);
         }

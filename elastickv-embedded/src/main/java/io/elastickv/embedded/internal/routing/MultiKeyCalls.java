@@ -4,18 +4,13 @@ import io.elastickv.api.Batch;
 import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
-import io.elastickv.api.Expiry;
-import io.elastickv.api.InvalidRequestException.Reason;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.MultiPutResult;
-import io.elastickv.api.PutOptions;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.ExpiryRule;
-import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.StoredValue;
@@ -207,63 +202,10 @@ final class MultiKeyCalls {
     }
 
     static Call<BatchResult> execute(Batch batch) {
-        List<Command.Requirement> requirements = new ArrayList<>();
-        List<Command.Step> steps = new ArrayList<>();
-        List<byte[]> keys = new ArrayList<>();
-        long bytes = 0;
-        for (Batch.Requirement requirement : batch.requirements()) {
-            byte[] key = ApiMapping.checkKey(requirement.key());
-            keys.add(key);
-            requirements.add(new Command.Requirement(key, ApiMapping.toCommand(requirement.condition())));
-            bytes += key.length + ApiMapping.bytesOf(requirement.condition());
-        }
-        for (Batch.Action step : batch.actions()) {
-            byte[] key = ApiMapping.checkKey(step.key());
-            keys.add(key);
-            bytes += key.length;
-            if (step instanceof Batch.Get) {
-                steps.add(new Command.Get(key));
-            } else if (step instanceof Batch.Delete) {
-                steps.add(new Command.Delete(key, Precondition.ALWAYS, false));
-            } else if (step instanceof Batch.Expire expire) {
-                if (expire.expiry() instanceof Expiry.Keep) {
-                    throw ApiMapping.invalid(
-                            Reason.INVALID_ARGUMENT, "expiry = keep: an expire step needs an expiry to set");
-                }
-                steps.add(new Command.Expire(key, ApiMapping.toCommand(expire.expiry()), ExpiryRule.ALWAYS));
-            } else if (step instanceof Batch.Increment increment) {
-                steps.add(new Command.IncrementOrCreate(
-                        key, increment.delta(), ApiMapping.toCommand(increment.expiryOfNew())));
-            } else if (step instanceof Batch.Put put) {
-                PutOptions options = put.options();
-                byte[] value = ApiMapping.checkValue(put.value());
-                bytes += value.length + ApiMapping.bytesOf(options.condition());
-                steps.add(new Command.Put(
-                        key,
-                        value,
-                        ApiMapping.toCommand(options.condition()),
-                        ApiMapping.toCommand(options.expiry()),
-                        options.returnsPrevious()));
-            }
-        }
-        if (keys.isEmpty()) {
-            throw ApiMapping.invalid(Reason.INVALID_ARGUMENT, "batch: has neither requirements nor steps");
-        }
-        ApiMapping.checkBatchBytes(bytes);
-        if (!ApiMapping.inOneSlot(keys)) {
-            throw ApiMapping.invalid(
-                    Reason.CROSS_SLOT,
-                    "batch: its keys are in different slots; give them the same {hash tag} to bring them into one");
-        }
+        SlotBatch checked = SlotBatch.of(batch);
         Call<BatchResult> call = ShardCalls.command(
-                KeySlot.of(keys.get(0)),
-                new Command.AtomicBatch(requirements, steps),
-                (int) bytes,
-                CommandResult.BatchDone.class,
-                done -> new BatchResult(
-                        done.applied(),
-                        done.results().stream().map(ApiMapping::toApi).toList()));
-        return steps.stream().anyMatch(Command.IncrementOrCreate.class::isInstance)
+                checked.slot(), checked.command(), checked.bytes(), CommandResult.BatchDone.class, SlotBatch::result);
+        return checked.command().steps().stream().anyMatch(Command.IncrementOrCreate.class::isInstance)
                 ? ShardCalls.since(ClusterVersion.SECOND, call)
                 : call;
     }

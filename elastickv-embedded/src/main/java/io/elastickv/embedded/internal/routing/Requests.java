@@ -6,7 +6,10 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +60,18 @@ final class Requests {
 
     /** Writes to whoever owns {@code slot}; by {@link #whenOpen}. */
     void write(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
+        TransactionId own = command instanceof TransactionCommand step ? step.id() : null;
+        new Unblocking<>(
+                        router,
+                        deadlineNanos,
+                        own,
+                        told -> writeOnce(slot, command, bytes, deadlineNanos, told),
+                        completion)
+                .send();
+    }
+
+    private void writeOnce(
+            int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
         ShardRoute owner = openTable().ofSlot(slot);
         OverloadedException refusal = router.fullNodes().refusal(owner, command);
         if (refusal != null) {
@@ -76,13 +91,28 @@ final class Requests {
             ReadConsistency consistency,
             long deadlineNanos,
             Completion<QueryResult> completion) {
+        new Unblocking<>(
+                        router,
+                        deadlineNanos,
+                        null,
+                        told -> readOnce(slot, query, consistency, deadlineNanos, told),
+                        completion)
+                .send();
+    }
+
+    private void readOnce(
+            int slot,
+            Query query,
+            ReadConsistency consistency,
+            long deadlineNanos,
+            Completion<QueryResult> completion) {
         ShardClient client = openTable().ofSlot(slot).client();
         long maxStalenessNanos = stalenessNanos(consistency);
         ShardOperation.Read read = new ShardOperation.Read(
                 slot, null, query, maxStalenessNanos, System.nanoTime(), deadlineNanos, completion);
         ShardEndpoint local = client == null ? null : client.local();
         if (maxStalenessNanos != Long.MAX_VALUE || client == null || local == null || router.isShutDown()) {
-            submit(client, read, 0);
+            submit(client, read, LongPoll.mayWait(query) ? Router.ALWAYS_ADMITTED : 0);
             return;
         }
         local.queryLocally(query, new ShardEndpoint.QueryReply() {
@@ -115,11 +145,12 @@ final class Requests {
             Query query,
             long deadlineNanos,
             Completion<QueryResult> completion) {
-        submit(
+        Consumer<Completion<QueryResult>> send = told -> submit(
                 owner.client(),
                 new ShardOperation.Read(
-                        ShardOperation.NO_SLOT, dividedBy, query, 0, System.nanoTime(), deadlineNanos, completion),
+                        ShardOperation.NO_SLOT, dividedBy, query, 0, System.nanoTime(), deadlineNanos, told),
                 0);
+        new Unblocking<>(router, deadlineNanos, null, send, completion).send();
     }
 
     private void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {

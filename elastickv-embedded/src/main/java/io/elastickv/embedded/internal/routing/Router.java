@@ -51,6 +51,7 @@ public final class Router implements Routes {
     private final BiConsumer<Integer, RpcHandler> handlers;
     private final Admission admission;
     private final Backoff backoff;
+    private final Delays delays;
     private final FullNodes fullNodes = new FullNodes();
     private final Object lock = new Object();
     private final WaitingRoom waiting;
@@ -115,6 +116,7 @@ public final class Router implements Routes {
         this.waiting = new WaitingRoom(self, maxOperations);
         this.versions = new VersionGate(self, maxOperations);
         this.backoff = backoff;
+        this.delays = new Delays(self);
         this.admission = new Admission(maxOperations, maxBytes);
         this.server = new RouterServer(self, this, calls, MemoryLimits.HERE.forwardedBytes());
     }
@@ -362,6 +364,7 @@ public final class Router implements Routes {
         }
         waiting.close(reason);
         versions.close(reason);
+        delays.close();
         for (ShardClient client : open) {
             try {
                 client.loop().execute(() -> client.close(reason));
@@ -453,6 +456,10 @@ public final class Router implements Routes {
 
     public CallMetrics metrics() {
         return admission.metrics();
+    }
+
+    Delays delays() {
+        return delays;
     }
 
     Admission admission() {

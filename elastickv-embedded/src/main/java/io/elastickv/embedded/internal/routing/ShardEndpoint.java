@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ReadCallback;
@@ -93,7 +94,13 @@ public final class ShardEndpoint {
         group.read(new ReadCallback() {
             @Override
             public void ready(long leaderWallMillis) {
-                run(query, () -> stateMachine.query(query, leaderWallMillis), reply);
+                Supplier<QueryResult> work = () -> stateMachine.query(query, leaderWallMillis);
+                run(
+                        query,
+                        work,
+                        LongPoll.mayWait(query)
+                                ? new LongPoll(group.loop(), stateMachine, query, reply, () -> answer(work, reply))
+                                : reply);
             }
 
             @Override
@@ -127,6 +134,7 @@ public final class ShardEndpoint {
 
     private static boolean takesLong(Query query) {
         return query instanceof Query.Scan
+                || query instanceof SlotQuery.Entries
                 || query instanceof Query.SlotKeys
                 || query instanceof Query.RandomKey
                 || (query instanceof Query.GetMany many && many.keys().size() > MANY_KEYS);

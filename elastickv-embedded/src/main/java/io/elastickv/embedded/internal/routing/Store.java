@@ -1,16 +1,49 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.Batch;
+import io.elastickv.api.BatchResult;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.ReadConsistency;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.SlotAnswer;
+import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The store with one timeout: what its two views share. Thread-safe. */
+/**
+ * The store with one timeout and one place where its futures complete: what its two views share, and what maps,
+ * watches, locks and transactions stand on. Thread-safe.
+ */
 public final class Store {
+    /** The calls of the API that span slots, which a higher layer has. */
+    public interface AcrossSlots {
+        <T extends @Nullable Object> T transact(Store store, Function<Transaction, T> body);
+
+        Map<Bytes, VersionedValue> snapshot(Store store, Collection<Bytes> keys);
+
+        CompletableFuture<BatchResult> executeFenced(Store store, Batch batch);
+    }
 
     private final Router router;
-    private final CallbackBatcher callbacks;
+    private final Executor callbacks;
     private final long timeoutNanos;
+    private final AcrossSlots acrossSlots;
+    private final Requests requests;
     private final BlockingStore blocking = new BlockingStore(this);
     private final AsyncStore async = new AsyncStore(this);
 
@@ -19,14 +52,16 @@ public final class Store {
      *
      * @param callbacks completes the futures
      */
-    public Store(Router router, CallbackBatcher callbacks, Duration timeout) {
-        this(router, callbacks, Timeouts.nanos(timeout));
+    public Store(Router router, CallbackBatcher callbacks, Duration timeout, AcrossSlots acrossSlots) {
+        this(router, callbacks::add, Timeouts.nanos(timeout), acrossSlots, new Requests(router, false));
     }
 
-    private Store(Router router, CallbackBatcher callbacks, long timeoutNanos) {
+    private Store(Router router, Executor callbacks, long timeoutNanos, AcrossSlots acrossSlots, Requests requests) {
         this.router = router;
         this.callbacks = callbacks;
         this.timeoutNanos = timeoutNanos;
+        this.acrossSlots = acrossSlots;
+        this.requests = requests;
     }
 
     /** The blocking view. */
@@ -39,20 +74,103 @@ public final class Store {
         return async;
     }
 
-    Store withTimeout(Duration timeout) {
-        return new Store(router, callbacks, Timeouts.nanos(timeout));
+    public Store withTimeout(Duration timeout) {
+        return new Store(router, callbacks, Timeouts.nanos(timeout), acrossSlots, requests);
     }
 
-    /**
-     * Starts a call.
-     *
-     * @param patient whether it waits for room if the node has too much under way
-     */
-    <T extends @Nullable Object> void start(Call<T> call, boolean patient, Completion<T> completion) {
-        call.start(new Requests(router, patient), System.nanoTime() + timeoutNanos, completion);
+    /** When the time of a call is up that begins now. */
+    public long deadlineNanos() {
+        return System.nanoTime() + timeoutNanos;
     }
 
-    void callback(Runnable callback) {
-        callbacks.add(callback);
+    /** For the next step of a call that has begun before. */
+    public Store until(long deadlineNanos) {
+        return withTimeout(Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime())));
+    }
+
+    /** Completes its futures on event loops: for stages that are short and run none of the application's code. */
+    public Store direct() {
+        return new Store(router, Runnable::run, timeoutNanos, acrossSlots, requests);
+    }
+
+    /** Blocks for what {@code call} begins with the store that it is given; see {@link CallerThread}. */
+    public <T> T await(boolean changes, Function<Store, CompletableFuture<T>> call) {
+        CallerThread.checkMayBlock();
+        CallerThread caller = new CallerThread();
+        return caller.await(
+                call.apply(new Store(router, caller, timeoutNanos, acrossSlots, new Requests(router, true))), changes);
+    }
+
+    /** Only those count against the node's limits that carry data: the others end or keep alive what is under way. */
+    public CompletableFuture<CommandResult> write(Command.OnSlot command) {
+        boolean carriesData =
+                command instanceof TransactionCommand.Prepare || command instanceof TransactionCommand.Commit;
+        return write(command.slot(), command, carriesData ? ByteWriter.sizeOf(command) : Router.ALWAYS_ADMITTED);
+    }
+
+    public CompletableFuture<CommandResult> write(int slot, Command command, int bytes) {
+        return future(ShardCalls.since(
+                ClusterVersion.SECOND,
+                ShardCalls.command(slot, command, bytes, CommandResult.class, result -> result)));
+    }
+
+    /** Linearizably. */
+    public <R extends SlotAnswer> CompletableFuture<R> read(SlotQuery query, Class<R> type) {
+        return future(ShardCalls.since(
+                ClusterVersion.SECOND,
+                ShardCalls.query(query.slot(), query, ReadConsistency.linearizable(), type, result -> result)));
+    }
+
+    /** Runs {@code task} where futures complete, later; at once when the node {@link #hasEnded}. */
+    public void after(long nanos, Runnable task) {
+        router.delays().after(nanos, () -> callback(task));
+    }
+
+    /** The pause after an attempt that others have spoilt; fails if there is no time for another one. */
+    public CompletableFuture<Boolean> backOff(int attempt, long deadlineNanos) {
+        long pauseNanos = Delays.backoffNanos(attempt);
+        // An attempt that is begun at the last moment would end as unknown.
+        if (deadlineNanos - System.nanoTime() < pauseNanos + timeoutNanos / 10) {
+            return CompletableFuture.failedFuture(new OverloadedException(
+                    "others have changed its keys in each of " + (attempt + 1) + " attempts", Duration.ofMillis(50)));
+        }
+        CompletableFuture<Boolean> over = new CompletableFuture<>();
+        after(pauseNanos, () -> over.complete(true));
+        return over;
+    }
+
+    /** Whether the node is closed or has failed. */
+    public boolean hasEnded() {
+        return router.isShutDown();
+    }
+
+    /** Runs it where futures complete. */
+    public void callback(Runnable callback) {
+        callbacks.execute(callback);
+    }
+
+    AcrossSlots acrossSlots() {
+        return acrossSlots;
+    }
+
+    /** Starts a call that waits for room if the node has too much under way. */
+    <T extends @Nullable Object> void startPatiently(Call<T> call, Completion<T> completion) {
+        call.start(new Requests(router, true), deadlineNanos(), completion);
+    }
+
+    <T extends @Nullable Object> CompletableFuture<T> future(Call<T> call) {
+        CompletableFuture<T> future = new CompletableFuture<>();
+        call.start(requests, deadlineNanos(), new Completion<>() {
+            @Override
+            public void success(T result) {
+                callback(() -> future.complete(result));
+            }
+
+            @Override
+            public void failure(ElastickvException failure) {
+                callback(() -> future.completeExceptionally(failure));
+            }
+        });
+        return future;
     }
 }

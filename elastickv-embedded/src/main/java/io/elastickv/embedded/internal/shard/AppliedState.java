@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.system.SystemState;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,8 @@ final class AppliedState {
     final long versionOffset;
 
     final @Nullable GivenPiece given;
-    final CommandExecutor executor;
+    final SystemState system;
+    final SystemExecutor executor;
     final QueryExecutor queries;
 
     /** What is being taken in, until the slots that are owned change; on the apply thread. */
@@ -38,8 +40,11 @@ final class AppliedState {
         this.sessions = sessions;
         this.versionOffset = versionOffset;
         this.given = given;
-        this.executor = new CommandExecutor(epoch, owned, store, meter);
-        this.queries = new QueryExecutor(epoch, owned, store, meter);
+        this.system =
+                owned.isEmpty() ? new SystemState(store, 0, -1) : new SystemState(store, owned.first(), owned.last());
+        this.executor =
+                new SystemExecutor(epoch, owned, system, new CommandExecutor(epoch, owned, store, system, meter));
+        this.queries = new QueryExecutor(epoch, owned, store, system, meter);
     }
 
     /** Holds it as it is now, after the entry at {@code index}; see {@link ShardStateMachine#beginCapture()}. */

@@ -22,6 +22,7 @@ import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import io.elastickv.embedded.internal.system.SystemState;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -42,18 +43,17 @@ final class CommandExecutor {
     private static final CommandResult EXPIRY_CHANGED = new CommandResult.Expired(true);
     private static final CommandResult EXPIRY_UNCHANGED = new CommandResult.Expired(false);
 
-    /** No time is expired already: the writer deletes instead. */
-    private static final long EXPIRED_ALREADY = -1;
-
     private final CommandResult wrongShard;
     private final SlotRanges owned;
     private final ShardStore store;
+    private final SystemState system;
     private final LoadMeter meter;
 
-    CommandExecutor(long epoch, SlotRanges owned, ShardStore store, LoadMeter meter) {
+    CommandExecutor(long epoch, SlotRanges owned, ShardStore store, SystemState system, LoadMeter meter) {
         this.wrongShard = new CommandResult.WrongShard(epoch);
         this.owned = owned;
         this.store = store;
+        this.system = system;
         this.meter = meter;
     }
 
@@ -85,7 +85,7 @@ final class CommandExecutor {
         if (command instanceof Command.PutAll putAll) {
             return onSlotOfAll(putAll.keys(), slot -> {
                 for (int i = 0; i < putAll.keys().size(); i++) {
-                    store.put(slot, putAll.keys().get(i), putAll.values().get(i), index, 0);
+                    system.put(slot, putAll.keys().get(i), putAll.values().get(i), index, 0);
                 }
                 return new Count(putAll.keys().size());
             });
@@ -94,7 +94,7 @@ final class CommandExecutor {
             return onSlotOfAll(deleteAll.keys(), slot -> {
                 long existed = 0;
                 for (byte[] key : deleteAll.keys()) {
-                    existed += existed(store.remove(slot, key), now) ? 1 : 0;
+                    existed += existed(system.remove(slot, key), now) ? 1 : 0;
                 }
                 return new Count(existed);
             });
@@ -106,14 +106,14 @@ final class CommandExecutor {
             return evict(now, evict.keys());
         }
         if (command instanceof Command.Clear) {
-            store.clear();
+            system.clear();
             return DONE;
         }
         if (command instanceof Command.ClearAround clear) {
             if (!owned.contains(clear.slot())) {
                 return wrongShard;
             }
-            store.clear();
+            system.clear();
             return new CommandResult.Cleared(owned.startOfRun(clear.slot()), owned.endOfRun(clear.slot()));
         }
         throw new IllegalStateException("no command of a state: " + command.getClass());
@@ -163,7 +163,7 @@ final class CommandExecutor {
         if (put.condition() instanceof Precondition.Always
                 && !put.returnPrevious()
                 && !(put.expiry() instanceof ExpiryChange.Keep)) {
-            return write(index, slot, put, expiryTime(put.expiry(), 0, now), null);
+            return write(index, slot, put, ExpiryChange.timeAfter(put.expiry(), 0, now), null);
         }
         StoredValue previous = null;
         EntryInfo present;
@@ -178,21 +178,21 @@ final class CommandExecutor {
             return new Written(false, present == null ? 0 : present.version(), returned);
         }
         long oldExpiry = present == null ? 0 : present.expiresAtMillis();
-        return write(index, slot, put, expiryTime(put.expiry(), oldExpiry, now), returned);
+        return write(index, slot, put, ExpiryChange.timeAfter(put.expiry(), oldExpiry, now), returned);
     }
 
     private Written write(long index, int slot, Put put, long expiresAtMillis, @Nullable StoredValue previous) {
-        if (expiresAtMillis == EXPIRED_ALREADY) {
-            store.remove(slot, put.key());
+        if (expiresAtMillis == ExpiryChange.EXPIRED_ALREADY) {
+            system.remove(slot, put.key());
             return new Written(true, 0, previous);
         }
-        store.put(slot, put.key(), put.value(), index, expiresAtMillis);
+        system.put(slot, put.key(), put.value(), index, expiresAtMillis);
         return new Written(true, index, previous);
     }
 
     private Written delete(long now, int slot, Delete delete) {
         if (delete.condition() instanceof Precondition.Always && !delete.returnPrevious()) {
-            return new Written(existed(store.remove(slot, delete.key()), now), 0, null);
+            return new Written(existed(system.remove(slot, delete.key()), now), 0, null);
         }
         StoredValue previous = null;
         EntryInfo present;
@@ -204,13 +204,13 @@ final class CommandExecutor {
         }
         StoredValue returned = delete.returnPrevious() ? previous : null;
         if (present == null) {
-            store.remove(slot, delete.key());
+            system.remove(slot, delete.key());
             return new Written(false, 0, null);
         }
         if (!holds(delete.condition(), present, previous)) {
             return new Written(false, present.version(), returned);
         }
-        store.remove(slot, delete.key());
+        system.remove(slot, delete.key());
         return new Written(true, 0, returned);
     }
 
@@ -230,11 +230,12 @@ final class CommandExecutor {
         if (((value ^ sum) & (delta ^ sum)) < 0) {
             return OVERFLOW;
         }
-        long expiresAtMillis = present == null ? expiryTime(expiryOfNew, 0, now) : present.expiresAtMillis();
-        if (expiresAtMillis == EXPIRED_ALREADY) {
-            store.remove(slot, key);
+        long expiresAtMillis =
+                present == null ? ExpiryChange.timeAfter(expiryOfNew, 0, now) : present.expiresAtMillis();
+        if (expiresAtMillis == ExpiryChange.EXPIRED_ALREADY) {
+            system.remove(slot, key);
         } else {
-            store.put(slot, key, DecimalIntegers.format(sum), index, expiresAtMillis);
+            system.put(slot, key, DecimalIntegers.format(sum), index, expiresAtMillis);
         }
         return new CommandResult.Incremented(sum);
     }
@@ -245,12 +246,12 @@ final class CommandExecutor {
             return false;
         }
         long old = present.expiresAtMillis();
-        long changed = expiryTime(expire.expiry(), old, now);
+        long changed = ExpiryChange.timeAfter(expire.expiry(), old, now);
         if (!holds(expire.rule(), old, changed)) {
             return false;
         }
-        if (changed == EXPIRED_ALREADY) {
-            store.remove(slot, expire.key());
+        if (changed == ExpiryChange.EXPIRED_ALREADY) {
+            system.remove(slot, expire.key());
         } else if (changed != old) {
             store.setExpiry(slot, expire.key(), changed);
         }
@@ -259,15 +260,7 @@ final class CommandExecutor {
 
     private CommandResult batch(long index, long now, int slot, AtomicBatch batch) {
         for (Command.Requirement requirement : batch.requirements()) {
-            StoredValue value = null;
-            EntryInfo present;
-            if (requirement.condition() instanceof Precondition.ValueIs) {
-                value = alive(store.peek(slot, requirement.key()), now);
-                present = infoOf(value);
-            } else {
-                present = alive(store.peekInfo(slot, requirement.key()), now);
-            }
-            if (!holds(requirement.condition(), present, value)) {
+            if (!isMet(now, slot, requirement)) {
                 return new BatchDone(false, List.of());
             }
         }
@@ -298,6 +291,17 @@ final class CommandExecutor {
             }
         }
         return new BatchDone(true, results);
+    }
+
+    private boolean isMet(long now, int slot, Command.Requirement requirement) {
+        if (requirement.condition() instanceof Precondition.Held held) {
+            return system.leases.isHeld(requirement.key(), held.token());
+        }
+        if (requirement.condition() instanceof Precondition.ValueIs) {
+            StoredValue value = alive(store.peek(slot, requirement.key()), now);
+            return holds(requirement.condition(), infoOf(value), value);
+        }
+        return holds(requirement.condition(), alive(store.peekInfo(slot, requirement.key()), now), null);
     }
 
     /** At most how much the steps return, before any of them is done: every replica would have to hold it in memory. */
@@ -340,34 +344,18 @@ final class CommandExecutor {
         long evicted = 0;
         for (byte[] key : keys) {
             int slot = KeySlot.of(key);
-            if (!owned.contains(slot)) {
+            if (!owned.contains(slot) || system.intents.blocker(key, true, now) != null) {
                 continue;
             }
             EntryInfo present = store.peekInfo(slot, key);
             if (present != null && Timed.isExpired(present.expiresAtMillis(), now)) {
                 store.beginWrite(slot);
-                store.remove(slot, key);
+                system.remove(slot, key);
                 store.endWrite(slot);
                 evicted++;
             }
         }
         return new Count(evicted);
-    }
-
-    /** The time at which a key expires after a change: 0 for never, or {@link #EXPIRED_ALREADY}. */
-    private static long expiryTime(ExpiryChange change, long old, long now) {
-        if (change instanceof ExpiryChange.Never) {
-            return 0;
-        }
-        if (change instanceof ExpiryChange.Keep) {
-            return old;
-        }
-        if (change instanceof ExpiryChange.After after) {
-            long time = now + after.millis();
-            return time < 0 ? Long.MAX_VALUE : time;
-        }
-        long time = ((ExpiryChange.At) change).epochMillis();
-        return time <= now ? EXPIRED_ALREADY : time;
     }
 
     private static boolean holds(ExpiryRule rule, long old, long changed) {
@@ -399,7 +387,9 @@ final class CommandExecutor {
                     && present.version() == is.version()
                     && present.expiresAtMillis() == is.expiresAtMillis();
         }
-        return value != null && Arrays.equals(value.value(), ((Precondition.ValueIs) condition).value());
+        return value != null
+                && condition instanceof Precondition.ValueIs is
+                && Arrays.equals(value.value(), is.value());
     }
 
     private static @Nullable StoredValue alive(@Nullable StoredValue value, long now) {

@@ -90,6 +90,7 @@ final class OwnershipExecutor {
                 || slot > owned.last()) {
             return new CommandResult.WrongShard(present.epoch);
         }
+        present.system.feeds.divideBefore(slot);
         long offset = present.versionOffset;
         // First of all: a reader that is told that a slot has moved comes back for the new owner.
         machine.replaceState(new AppliedState(
@@ -118,6 +119,7 @@ final class OwnershipExecutor {
                 || give.last() > owned.last()) {
             return new CommandResult.WrongShard(present.epoch);
         }
+        present.system.feeds.divideBefore(give.last() + 1);
         boolean all = give.last() == owned.last();
         // What is given stays where it is, and what the shard keeps moves: so nothing can touch the former by mistake.
         ShardStore kept = all ? present.store.newEmpty(give.last(), give.last()) : present.store.split(give.last() + 1);

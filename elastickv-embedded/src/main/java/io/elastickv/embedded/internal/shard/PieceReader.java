@@ -71,7 +71,7 @@ final class PieceReader {
         long order = ScanPosition.order(first, 0);
         long end = ScanPosition.order(last + 1, 0);
         while (order < end) {
-            ScanResult page = store.scan(order, end, scanId, KEYS_PER_PAGE);
+            ScanResult page = store.scanAll(order, end, scanId, KEYS_PER_PAGE);
             for (byte[] key : page.keys()) {
                 StoredValue value = store.get(KeySlot.of(key), key).value();
                 if (value != null && !visitor.test(new Piece.Entry(key, value))) {

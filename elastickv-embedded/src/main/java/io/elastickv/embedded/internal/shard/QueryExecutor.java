@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -11,6 +12,7 @@ import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.TimedValues;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import io.elastickv.embedded.internal.system.SystemState;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,16 +32,22 @@ final class QueryExecutor {
     private final QueryResult wrongShard;
     private final SlotRanges owned;
     private final ShardStore store;
+    private final SystemState system;
     private final LoadMeter meter;
 
-    QueryExecutor(long epoch, SlotRanges owned, ShardStore store, LoadMeter meter) {
+    QueryExecutor(long epoch, SlotRanges owned, ShardStore store, SystemState system, LoadMeter meter) {
         this.wrongShard = new QueryResult.WrongShard(epoch);
         this.owned = owned;
         this.store = store;
+        this.system = system;
         this.meter = meter;
     }
 
     QueryResult execute(Query query, long readTimeMillis, boolean deathsAreLogged) {
+        Blocker blocker = deathsAreLogged ? blocker(query, readTimeMillis) : null;
+        if (blocker != null) {
+            return new QueryResult.Blocked(blocker);
+        }
         if (query instanceof Query.Get get) {
             return get(get.key(), readTimeMillis, deathsAreLogged);
         }
@@ -53,10 +61,13 @@ final class QueryExecutor {
             return scan(ScanPosition.ofCursor(scan.cursor()), scan.limit());
         }
         if (query instanceof Query.Size) {
-            return new QueryResult.Count(store.size());
+            return new QueryResult.Count(store.size() - system.entries.count());
         }
         if (query instanceof Query.SlotSize size) {
-            return owned.contains(size.slot()) ? new QueryResult.Count(store.sizeOfSlot(size.slot())) : wrongShard;
+            return owned.contains(size.slot())
+                    ? new QueryResult.Count(
+                            (long) store.sizeOfSlot(size.slot()) - store.index().systemKeys(size.slot(), size.slot()))
+                    : wrongShard;
         }
         if (query instanceof Query.CountSlots count) {
             return count(count.first(), count.last());
@@ -66,6 +77,16 @@ final class QueryExecutor {
         }
         byte[] key = store.randomKey(((Query.RandomKey) query).seed());
         return new QueryResult.Keys(key == null ? List.of() : List.of(key));
+    }
+
+    private @Nullable Blocker blocker(Query query, long readTimeMillis) {
+        if (query instanceof Query.Get get) {
+            return system.intents.blocker(get.key(), false, readTimeMillis);
+        }
+        if (query instanceof Query.Describe describe) {
+            return system.intents.blocker(describe.key(), false, readTimeMillis);
+        }
+        return query instanceof Query.GetMany many ? system.intents.blocker(many.keys(), false, readTimeMillis) : null;
     }
 
     private static QueryResult keys(List<byte[]> found) {
@@ -190,7 +211,8 @@ final class QueryExecutor {
             return wrongShard;
         }
         int end = Math.min(last, owned.endOfRun(first));
-        return new QueryResult.Counted(store.sizeOfSlots(first, end), end);
+        return new QueryResult.Counted(
+                store.sizeOfSlots(first, end) - store.index().systemKeys(first, end), end);
     }
 
     private QueryResult scan(ScanPosition from, int limit) {

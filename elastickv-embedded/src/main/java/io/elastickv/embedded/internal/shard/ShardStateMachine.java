@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.raft.StateMachine;
 import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.ShardStore;
@@ -18,6 +19,7 @@ import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import io.elastickv.embedded.internal.system.SystemState;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -185,11 +187,12 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     private CommandResult execute(AppliedState present, long index, long now, Command command) {
+        present.system.entries.begin(index + present.versionOffset, now);
         CommandResult changed = ownership.execute(present, index, now, command);
         if (changed != null) {
             return changed;
         }
-        return present.executor.execute(index + present.versionOffset, now, command);
+        return present.executor.execute(command);
     }
 
     /** Whether {@link #findEntriesToMove} has something to do. Any thread. */
@@ -300,6 +303,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
                     + " in place of that of entry " + appliedIndex.getPlain());
         }
         AppliedState old = state;
+        old.system.waiters.wakeAll();
         state = loaded.take(meter);
         // Only now may a read be answered that waits for an entry in it.
         appliedIndex.setRelease(loaded.index());
@@ -312,6 +316,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     /** The present state becomes another one; on the apply thread. */
     void replaceState(AppliedState next) {
+        state.system.waiters.wakeAll();
         state = next;
     }
 
@@ -425,7 +430,14 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * @throws RuntimeException if the store is closed or the replica has failed
      */
     public QueryResult query(Query query, long readTimeMillis) {
-        return read(present -> present.queries.execute(query, readTimeMillis, true));
+        return read(present -> query instanceof SlotQuery onSlot
+                ? SlotQueries.answer(present, onSlot, appliedIndex() + present.versionOffset, readTimeMillis)
+                : present.queries.execute(query, readTimeMillis, true));
+    }
+
+    /** For the apply thread, between two commands. */
+    public SystemState system() {
+        return state.system;
     }
 
     /**

@@ -52,6 +52,8 @@ final class BucketList implements AutoCloseable {
     final ReaderGate gate;
     /** How many keys the buckets have. */
     final SlotKeyCounts keys;
+
+    final KeyIndex sorted;
     /** The captures that buckets of the list are in. For the writer. */
     final ActiveCaptures captures;
     /** What is left to be done for buckets that were divided. For the writer. */
@@ -82,6 +84,7 @@ final class BucketList implements AutoCloseable {
         this.buckets = new BucketHolder[(lastSlot >> bucketShift) - (firstSlot >> bucketShift) + 1];
         this.gate = gate;
         this.keys = new SlotKeyCounts(firstSlot, lastSlot);
+        this.sorted = new KeyIndex(firstSlot, lastSlot);
         this.captures = new ActiveCaptures(gate);
         this.migration = new EntryMigration();
     }
@@ -246,6 +249,7 @@ final class BucketList implements AutoCloseable {
         }
         lastSlot = slot - 1;
         keys.moveTo(right.keys, slot, last);
+        sorted.moveTo(right.sorted, slot, last);
         migration.handOver(moved, right.migration);
         captures.handOver(moved, right.captures);
         // Whoever enters from now on finds nothing of it: the new gate may begin to look who is left.
@@ -264,6 +268,7 @@ final class BucketList implements AutoCloseable {
             }
         }
         keys.moveTo(wider.keys, firstSlot, lastSlot);
+        sorted.moveTo(wider.sorted, firstSlot, lastSlot);
         migration.handOverAll(wider.migration);
         captures.handOverAll(wider.captures);
         VarHandle.fullFence();

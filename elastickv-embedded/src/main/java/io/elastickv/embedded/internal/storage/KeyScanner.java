@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.command.ScanPosition;
+import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -74,10 +75,10 @@ final class KeyScanner {
     }
 
     /** See {@link ShardStore#scan}. */
-    ScanResult scan(long fromOrder, long endOrder, int scanId, int limit) {
+    ScanResult scan(long fromOrder, long endOrder, int scanId, int limit, boolean all) {
         int token = buckets.gate.enter();
         try {
-            ScanResult found = readPage(fromOrder, endOrder, scanId, limit);
+            ScanResult found = readPage(fromOrder, endOrder, scanId, limit, all);
             int lastScanned = (int) ((endOrder - 1) >>> 32);
             if (lastScanned >= stamps.movedFrom()) {
                 throw new SlotMovedException(lastScanned); // some keys may have been gone already
@@ -113,7 +114,7 @@ final class KeyScanner {
         }
     }
 
-    private ScanResult readPage(long fromOrder, long endOrder, int scanId, int limit) {
+    private ScanResult readPage(long fromOrder, long endOrder, int scanId, int limit, boolean all) {
         List<byte[]> found = new ArrayList<>();
         long bytes = 0;
         long position = fromOrder;
@@ -145,7 +146,7 @@ final class KeyScanner {
                     return new ScanResult(found, order);
                 }
                 while (i < window.keys.length && window.keys[i].order == order) {
-                    if (isAlive((int) (order >>> 32), window.keys[i].bytes)) {
+                    if (all || isAlive((int) (order >>> 32), window.keys[i].bytes)) {
                         found.add(window.keys[i].bytes);
                         bytes += window.keys[i].bytes.length;
                     }
@@ -166,7 +167,7 @@ final class KeyScanner {
         long time = logTimeMillis.getAcquire();
         if (holder != null && buckets.keys.get(slot) > 0) {
             holder.bucket().forEach((key, expiresAtMillis) -> {
-                if (found.size() < limit && buckets.slotOf(key) == slot && !Timed.isExpired(expiresAtMillis, time)) {
+                if (found.size() < limit && buckets.slotOf(key) == slot && isVisible(key, expiresAtMillis, time)) {
                     found.add(key);
                 }
             });
@@ -207,7 +208,7 @@ final class KeyScanner {
                 byte[][] picked = new byte[2][];
                 int[] seen = new int[2];
                 holder.bucket().forEach((key, expiresAtMillis) -> {
-                    if (!Timed.isExpired(expiresAtMillis, time)) {
+                    if (isVisible(key, expiresAtMillis, time)) {
                         int which = buckets.slotOf(key) == wanted ? 0 : 1;
                         if (random.nextInt(++seen[which]) == 0) {
                             picked[which] = key;
@@ -226,13 +227,17 @@ final class KeyScanner {
         return null;
     }
 
+    private static boolean isVisible(byte[] key, long expiresAtMillis, long time) {
+        return !Timed.isExpired(expiresAtMillis, time) && !ReservedKeys.isSystem(key);
+    }
+
     private boolean isAlive(int slot, byte[] key) {
         int token = buckets.gate.enter(); // once more: a long scan ends when the store is closed
         try {
             return stamps.read(slot, () -> {
                 long time = logTimeMillis.getAcquire();
                 EntryInfo entry = buckets.describe(slot, key);
-                return entry != null && !Timed.isExpired(entry.expiresAtMillis(), time);
+                return entry != null && isVisible(key, entry.expiresAtMillis(), time);
             });
         } finally {
             buckets.gate.exit(token);

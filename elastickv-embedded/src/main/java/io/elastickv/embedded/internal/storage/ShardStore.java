@@ -238,6 +238,7 @@ public final class ShardStore implements AutoCloseable {
         holder.changed(commandIndex, old == ABSENT ? 1 : 0);
         if (old == ABSENT) {
             keys.add(slot, 1);
+            buckets.sorted.changed(slot, key, 1);
         }
         if (old > 0 || expiresAtMillis > 0) {
             holder.replaced(old, expiresAtMillis);
@@ -280,6 +281,7 @@ public final class ShardStore implements AutoCloseable {
         if (old != ABSENT) {
             holder.changed(commandIndex, -1);
             keys.add(slot, -1);
+            buckets.sorted.changed(slot, key, -1);
             holder.replaced(old, 0);
         }
         return old;
@@ -293,6 +295,7 @@ public final class ShardStore implements AutoCloseable {
             beginWrite(slot);
         }
         buckets.clear();
+        buckets.sorted.moveTo(null, first, last);
         for (int slot = first; slot <= last; slot++) {
             keys.clear(slot);
             endWrite(slot);
@@ -304,6 +307,7 @@ public final class ShardStore implements AutoCloseable {
     @Override
     public void close() {
         buckets.close();
+        buckets.sorted.moveTo(null, buckets.firstSlot(), buckets.lastSlot());
     }
 
     // ---- for any thread ----
@@ -406,10 +410,24 @@ public final class ShardStore implements AutoCloseable {
         for (int slot = first; slot <= last; slot++) {
             sum += keys.getAcquire(slot);
         }
-        if (last >= stamps.movedFrom()) {
-            throw new SlotMovedException(last); // some may have been counted as gone
-        }
+        checkKept(last); // some may have been counted as gone
         return sum;
+    }
+
+    /**
+     * The keys of maps and the system's. Another thread than the one that applies calls {@link #checkKept} after
+     * reading it.
+     */
+    public KeyIndex index() {
+        return buckets.sorted;
+    }
+
+    /** Throws if the slots up to {@code last} have gone to another store, or this one is closed. */
+    public void checkKept(int last) {
+        gate.exit(gate.enter());
+        if (last >= stamps.movedFrom()) {
+            throw new SlotMovedException(last);
+        }
     }
 
     /**
@@ -432,7 +450,12 @@ public final class ShardStore implements AutoCloseable {
      * @param scanId tells which snapshots may be used again; 0 for none
      */
     public ScanResult scan(long fromOrder, long endOrder, int scanId, int limit) {
-        return scanner.scan(fromOrder, endOrder, scanId, limit);
+        return scanner.scan(fromOrder, endOrder, scanId, limit, false);
+    }
+
+    /** As {@link #scan}, with system keys and expired ones. */
+    public ScanResult scanAll(long fromOrder, long endOrder, int scanId, int limit) {
+        return scanner.scan(fromOrder, endOrder, scanId, limit, true);
     }
 
     /**

@@ -95,6 +95,7 @@ public final class StoreLoader implements AutoCloseable {
             }
             if (old == Bucket.ABSENT) {
                 buckets.keys.load(slot);
+                buckets.sorted.changed(slot, key, 1);
             }
             return old == Bucket.ABSENT;
         }

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class CodecTest {
@@ -33,15 +35,37 @@ class CodecTest {
     }
 
     private static void assertCovers(Class<?> sealed, List<?> samples) {
-        assertThat(samples.stream().map(Object::getClass).distinct().toList())
+        assertThat(samples.stream().<Class<?>>map(Object::getClass).distinct().toList())
                 .as(sealed.getSimpleName())
-                .containsExactlyInAnyOrder(sealed.getPermittedSubclasses());
+                .containsExactlyInAnyOrderElementsOf(records(sealed).toList());
         assertThat(samples.stream()
                         .map(sample -> ((Encodable) sample).type())
                         .distinct()
                         .count())
                 .as("types of %s", sealed.getSimpleName())
-                .isEqualTo(sealed.getPermittedSubclasses().length);
+                .isEqualTo(records(sealed).count());
+    }
+
+    private static Stream<Class<?>> records(Class<?> type) {
+        return type.isRecord()
+                ? Stream.of(type)
+                : Stream.of(type.getPermittedSubclasses()).flatMap(CodecTest::records);
+    }
+
+    @Test
+    void theCommandsOnSlotsKeepTheirBytes() {
+        String id = "0000000000000001" + "0000000000000002" + "03" + "0000000000000004";
+        String batch = "01" + "0171" + "0607" + "01" + "40016b";
+        assertThat(Samples.onSlots())
+                .map(command -> HexFormat.of().formatHex(ByteWriter.encode(command)))
+                .containsExactly(
+                        "28" + id + "05" + batch,
+                        "29" + id + "0105" + batch,
+                        "2a" + id + "01",
+                        "2b" + id + "0501",
+                        "2c" + id,
+                        "2d05016c02" + "0000000000000001020304" + "016e",
+                        "2e05017000");
     }
 
     @Test

@@ -10,7 +10,23 @@ import java.util.Random;
 /** Commands, results and queries for tests: a few of each kind, fixed or random. */
 final class Samples {
 
+    static final TransactionId ID = new TransactionId(1, 2, 3, 4);
+    static final Command.AtomicBatch FENCED = new Command.AtomicBatch(
+            List.of(new Command.Requirement(b("q"), new Precondition.Held(7))), List.of(new Command.Get(b("k"))));
+    static final CursorRange RANGE = new CursorRange(1, 300, new ChangePosition(5, 6));
+
     private Samples() {}
+
+    static List<Command> onSlots() {
+        return List.of(
+                new TransactionCommand.Prepare(ID, 5, FENCED),
+                new TransactionCommand.Commit(ID, List.of(5), FENCED),
+                new TransactionCommand.Resolve(ID, true),
+                new TransactionCommand.Finish(ID, 5, true),
+                new TransactionCommand.Forget(ID),
+                new LeaseCommand(5, b("l"), LeaseCommand.Action.RENEW, new Ticket(1, 2, 3, 4, "n")),
+                new WatchCommand(5, new KeySelector(b("p"), false)));
+    }
 
     static byte[] b(String text) {
         return text.getBytes(UTF_8);
@@ -25,7 +41,8 @@ final class Samples {
                 new Precondition.VersionIs(-1),
                 new Precondition.Unchanged(300, 0),
                 new Precondition.Unchanged(1, Long.MAX_VALUE),
-                new Precondition.ValueIs(b("w")));
+                new Precondition.ValueIs(b("w")),
+                new Precondition.Held(7));
     }
 
     static List<ExpiryChange> expiries() {
@@ -40,7 +57,7 @@ final class Samples {
     }
 
     static List<Command> commands() {
-        List<Command> commands = new ArrayList<>();
+        List<Command> commands = new ArrayList<>(onSlots());
         for (Precondition condition : preconditions()) {
             commands.add(new Command.Put(b("k"), b("v"), condition, ExpiryChange.NEVER, false));
             commands.add(new Command.Delete(b("k"), condition, true));
@@ -126,7 +143,10 @@ final class Samples {
                 new CommandResult.CrossSlot(),
                 new CommandResult.TooLarge(1L << 33),
                 new CommandResult.Done(),
-                new CommandResult.ShardSplit(70_000));
+                new CommandResult.ShardSplit(70_000),
+                new CommandResult.Blocked(new Blocker(ID, 5, false)),
+                new CommandResult.Decided(true, false, 9),
+                new CommandResult.Leased(-2));
     }
 
     static List<Query> queries() {
@@ -140,7 +160,11 @@ final class Samples {
                 new Query.SlotSize(16383),
                 new Query.CountSlots(0, 16383),
                 new Query.SlotKeys(5, 100),
-                new Query.RandomKey(-1));
+                new Query.RandomKey(-1),
+                new SlotQuery.Entries(1, b(""), b("p"), SlotQuery.Entries.Detail.KEYS),
+                new SlotQuery.Changes(new KeySelector(b("k"), true), List.of(RANGE)),
+                new SlotQuery.Observe(1, List.of(b("k")), true),
+                new SlotQuery.Turn(1, b("l"), -5));
     }
 
     static List<QueryResult> queryResults() {
@@ -157,7 +181,16 @@ final class Samples {
                 new QueryResult.WrongShard(2),
                 new QueryResult.TooLarge(),
                 new QueryResult.Counted(70_000, 16383),
-                new QueryResult.NeedsTime(1_000));
+                new QueryResult.NeedsTime(1_000),
+                new QueryResult.Blocked(new Blocker(ID, 5, true)),
+                new SlotAnswer.Entries(2, piece().entries(), 16_384, b("")),
+                new SlotAnswer.Changes(
+                        SlotAnswer.Changes.Status.NEWS,
+                        List.of(new SlotAnswer.Changes.Part(
+                                List.of(new KeyChange(RANGE.position(), KeyChange.Kind.EXPIRE, b("k"), b(""))),
+                                RANGE))),
+                new SlotAnswer.Observed(9, List.of(new SlotAnswer.Observed.Seen(null, 8))),
+                new SlotAnswer.Turn(-1, true, "n"));
     }
 
     static byte[] bytes(Random random, int max) {

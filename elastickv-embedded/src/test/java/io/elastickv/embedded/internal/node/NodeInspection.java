@@ -1,6 +1,9 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
@@ -13,12 +16,16 @@ import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.routing.CallbackBatcher;
 import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.routing.Store;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.transaction.Transactions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,7 +41,7 @@ import java.util.stream.Stream;
 public final class NodeInspection {
 
     /** What may be in a node's directory besides its log and its checkpoints. */
-    private static final Set<String> FILES = Set.of("catalog", "layout", "lock", "node", "replicas");
+    private static final Set<String> FILES = Set.of("catalog", "layout", "version", "lock", "node", "replicas");
 
     private static final Set<String> DIRECTORIES = Set.of("checkpoints", "wal");
     private static final String TEMPORARY = ".tmp";
@@ -241,5 +248,16 @@ public final class NodeInspection {
             }
         }
         return names;
+    }
+
+    /** Sends a command that no call of the API sends alone. */
+    public static CommandResult send(ElastickvNode node, Command.OnSlot command) {
+        return new Store(
+                        ((EmbeddedNode) node).router(),
+                        new CallbackBatcher(Runnable::run),
+                        Duration.ofSeconds(20),
+                        new Transactions(System::currentTimeMillis))
+                .write(command)
+                .join();
     }
 }

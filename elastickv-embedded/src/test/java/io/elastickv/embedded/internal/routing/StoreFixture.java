@@ -23,6 +23,7 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import io.elastickv.embedded.internal.transaction.Transactions;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,7 +68,11 @@ final class StoreFixture implements AutoCloseable {
                 1000,
                 64 << 20,
                 Backoff.RANDOM);
-        store = new Store(router, new CallbackBatcher(callbacks), Duration.ofSeconds(20));
+        store = new Store(
+                router,
+                new CallbackBatcher(callbacks),
+                Duration.ofSeconds(20),
+                new Transactions(System::currentTimeMillis));
     }
 
     /** Gives the router its shards, of a cluster whose members all run this version. */

@@ -15,12 +15,12 @@ public final class StoredBytes {
 
     private StoredBytes() {}
 
-    /** The part of one bucket; changed by its writer. */
-    static final class Account {
+    /** The part of one bucket or index. */
+    public static final class Account {
         private final AtomicLong bytes = new AtomicLong();
 
-        void add(long change) {
-            bytes.setRelease(bytes.getPlain() + change);
+        public void add(long change) {
+            bytes.addAndGet(change);
         }
 
         void clear() {
@@ -28,7 +28,7 @@ public final class StoredBytes {
         }
     }
 
-    synchronized Account open() {
+    public synchronized Account open() {
         Account account = new Account();
         accounts.add(account);
         return account;

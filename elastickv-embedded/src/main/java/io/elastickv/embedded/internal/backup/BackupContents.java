@@ -1,0 +1,100 @@
+package io.elastickv.embedded.internal.backup;
+
+import io.elastickv.api.BackupInfo;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.system.CommitRecord;
+import io.elastickv.embedded.internal.system.Intent;
+import io.elastickv.embedded.internal.system.SystemEntries;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The callers' entries of a backup. Of its system entries only transactions count: the moment of a backup may lie
+ * between a commit and its finish, so what a committed one has prepared replaces what the file has.
+ */
+final class BackupContents {
+    /** Sees an entry; the arrays pass to it. */
+    interface Visitor {
+        void entry(byte[] key, byte[] value, long expiresAtMillis);
+    }
+
+    private record Write(Command.Step step, long millis) {}
+
+    private final NodeFiles files;
+    private final Path file;
+    private final BackupInfo info;
+    private final Map<Bytes, Write> unfinished = new HashMap<>();
+
+    /** Reads all of the file, and so checks it. */
+    BackupContents(NodeFiles files, Path file) {
+        this.files = files;
+        this.file = file;
+        List<Intent> intents = new ArrayList<>();
+        Set<TransactionId> committed = new HashSet<>();
+        this.info = read(files, file, (key, value, expiresAtMillis) -> {
+            int kind = ReservedKeys.isSystem(key) ? ReservedKeys.kindOf(key) : 0;
+            if (kind == ReservedKeys.INTENT) {
+                intents.add(SystemEntries.decode(value, Intent::read));
+            } else if (kind == ReservedKeys.COMMIT) {
+                committed.add(SystemEntries.decode(value, CommitRecord::read).id());
+            }
+        });
+        for (Intent intent : intents) {
+            if (committed.contains(intent.prepared().id())) {
+                intent.prepared()
+                        .batch()
+                        .steps()
+                        .forEach(
+                                step -> unfinished.put(UnsafeBytes.wrap(step.key()), new Write(step, intent.millis())));
+            }
+        }
+    }
+
+    private static BackupInfo read(NodeFiles files, Path file, Visitor visitor) {
+        try (BackupReader reader = BackupReader.open(files, file)) {
+            return reader.read(block -> block.forEach(visitor::entry));
+        }
+    }
+
+    BackupInfo info() {
+        return info;
+    }
+
+    /** A key that was changed during the export may be there twice, with the same value. */
+    void forEach(Visitor visitor) {
+        Map<Bytes, Long> expiries = new HashMap<>();
+        BackupInfo again = read(files, file, (key, value, expiresAtMillis) -> {
+            if (unfinished.containsKey(UnsafeBytes.wrap(key))) {
+                expiries.put(UnsafeBytes.wrap(key), expiresAtMillis);
+            } else if (!ReservedKeys.isSystem(key)) {
+                visitor.entry(key, value, expiresAtMillis);
+            }
+        });
+        unfinished.forEach((key, write) -> finish(write, expiries.getOrDefault(key, 0L), visitor));
+        if (!again.equals(info)) {
+            throw new InvalidRequestException(
+                    InvalidRequestException.Reason.DAMAGED, "file " + file + ": it changed while it was read");
+        }
+    }
+
+    private static void finish(Write write, long expiryBefore, Visitor visitor) {
+        if (write.step instanceof Command.Put put) {
+            long expiresAtMillis = ExpiryChange.timeAfter(put.expiry(), expiryBefore, write.millis);
+            if (expiresAtMillis != ExpiryChange.EXPIRED_ALREADY) {
+                visitor.entry(put.key(), put.value(), expiresAtMillis);
+            }
+        }
+    }
+}

@@ -1,0 +1,22 @@
+package io.elastickv.embedded.internal.command;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+
+/**
+ * A transaction that is prepared in a slot, and in the way.
+ *
+ * @param overdue whether it has been for so long that others may abort it
+ */
+public record Blocker(TransactionId transaction, int slot, boolean overdue) implements Writable {
+
+    @Override
+    public void writeTo(ByteWriter out) {
+        out.put(transaction).putVarint(slot).putBoolean(overdue);
+    }
+
+    public static Blocker read(ByteReader in) {
+        return new Blocker(TransactionId.read(in), Fields.slot(in), in.getBoolean());
+    }
+}

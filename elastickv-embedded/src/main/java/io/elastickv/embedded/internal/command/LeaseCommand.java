@@ -1,0 +1,34 @@
+package io.elastickv.embedded.internal.command;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import java.util.List;
+
+/** Changes the queue of a lock or semaphore (ADR 0032). Answered by {@link CommandResult.Leased}. */
+public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket) implements Command.OnSlot {
+    public static final int MAX_NAME_BYTES = 1024;
+
+    private static final List<Action> ACTIONS = List.of(Action.TRY, Action.QUEUE, Action.RENEW, Action.RELEASE);
+
+    /** What becomes of the ticket. {@code TRY} admits it only if it is granted at once. */
+    public enum Action {
+        TRY,
+        QUEUE,
+        RENEW,
+        RELEASE
+    }
+
+    @Override
+    public int type() {
+        return 45;
+    }
+
+    @Override
+    public void writeBody(ByteWriter out) {
+        out.putVarint(slot).putBytes(name).putByte(ACTIONS.indexOf(action)).put(ticket);
+    }
+
+    static LeaseCommand read(ByteReader in) {
+        return new LeaseCommand(Fields.slot(in), in.getBytes(MAX_NAME_BYTES), in.getOneOf(ACTIONS), Ticket.read(in));
+    }
+}

@@ -1,0 +1,126 @@
+package io.elastickv.embedded.internal.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The answers to {@link SlotQuery}s. */
+public sealed interface SlotAnswer extends QueryResult.OnSlot {
+    /** A page, and where to go on; at the end that is behind the last slot. */
+    record Entries(long count, List<Piece.Entry> entries, int nextSlot, byte[] afterKey) implements SlotAnswer {
+
+        @Override
+        public int type() {
+            return 12;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putVarint(count).putVarint(entries.size()).putEach(entries, out::put);
+            out.putVarint(nextSlot).putBytes(afterKey);
+        }
+
+        static Entries read(ByteReader in) {
+            return new Entries(
+                    in.getVarint(),
+                    in.getList(in.getCount(4), () -> new Piece.Entry(Fields.key(in), StoredValue.read(in))),
+                    in.getVarint(ScanPosition.SLOTS),
+                    Fields.key(in));
+        }
+    }
+
+    /** The changes of consecutive slots, as far as the shard owns them. */
+    record Changes(Status status, List<Part> parts) implements SlotAnswer {
+        private static final List<Status> STATUSES =
+                List.of(Status.NEWS, Status.NOTHING_NEW, Status.UNWATCHED, Status.TOO_OLD);
+
+        /** {@code UNWATCHED} asks for a {@link WatchCommand}; there are parts only with the first two. */
+        public enum Status {
+            NEWS,
+            NOTHING_NEW,
+            UNWATCHED,
+            TOO_OLD
+        }
+
+        /** Changes in their order, and the cursor behind them. */
+        public record Part(List<KeyChange> changes, CursorRange next) implements Writable {
+
+            @Override
+            public void writeTo(ByteWriter out) {
+                out.putVarint(changes.size()).putEach(changes, out::put).put(next);
+            }
+
+            public static Part read(ByteReader in) {
+                return new Part(in.getList(in.getCount(5), () -> KeyChange.read(in)), CursorRange.read(in));
+            }
+        }
+
+        @Override
+        public int type() {
+            return 13;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putByte(STATUSES.indexOf(status)).putVarint(parts.size()).putEach(parts, out::put);
+        }
+
+        static Changes read(ByteReader in) {
+            return new Changes(in.getOneOf(STATUSES), in.getList(in.getCount(5), () -> Part.read(in)));
+        }
+    }
+
+    /** Keys as of a version of their slot. */
+    record Observed(long version, List<Seen> keys) implements SlotAnswer {
+        /** A key, which was neither written nor deleted after the version {@code unchangedSince}. */
+        public record Seen(@Nullable StoredValue value, long unchangedSince) implements Writable {
+
+            @Override
+            public void writeTo(ByteWriter out) {
+                StoredValue.writeNullable(value, out);
+                out.putVarint(unchangedSince);
+            }
+
+            public static Seen read(ByteReader in) {
+                return new Seen(StoredValue.readNullable(in), in.getVarint());
+            }
+        }
+
+        @Override
+        public int type() {
+            return 14;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putVarint(version).putVarint(keys.size()).putEach(keys, out::put);
+        }
+
+        static Observed read(ByteReader in) {
+            return new Observed(in.getVarint(), in.getList(in.getCount(2), () -> Seen.read(in)));
+        }
+    }
+
+    /**
+     * The state of a ticket.
+     *
+     * @param token see {@link Ticket#WAITING}
+     * @param stale whether a lease in the queue is over, which only a command acts on
+     */
+    record Turn(long token, boolean stale, String owner) implements SlotAnswer {
+
+        @Override
+        public int type() {
+            return 15;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putZigzag(token).putBoolean(stale).putBytes(owner.getBytes(UTF_8));
+        }
+    }
+}

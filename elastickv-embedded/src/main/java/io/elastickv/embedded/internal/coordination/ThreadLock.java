@@ -1,0 +1,133 @@
+package io.elastickv.embedded.internal.coordination;
+
+import io.elastickv.api.Fence;
+import io.elastickv.api.FencedLock;
+import io.elastickv.api.Grant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+
+/**
+ * One side of a read-write lock. The cluster sees one ticket for each thread; how often that has locked is counted
+ * here.
+ */
+final class ThreadLock implements FencedLock {
+    record Holder(String name, Thread thread) {}
+
+    record Hold(Grant grant, int permits, int count) {}
+
+    private final Tickets tickets;
+    private final Tickets.Wanted wanted;
+    private final Map<Holder, Hold> holds;
+
+    /** @param holds of all locks of the node, so that two objects of one name are one lock */
+    ThreadLock(Tickets tickets, Tickets.Wanted wanted, Map<Holder, Hold> holds) {
+        this.tickets = tickets;
+        this.wanted = wanted;
+        this.holds = holds;
+    }
+
+    private Holder self() {
+        return new Holder(wanted.name(), Thread.currentThread());
+    }
+
+    @Override
+    public void lock() {
+        uninterruptibly(Tickets.FOR_EVER_NANOS);
+    }
+
+    @Override
+    public void lockInterruptibly() throws InterruptedException {
+        acquire(Tickets.FOR_EVER_NANOS);
+    }
+
+    @Override
+    public boolean tryLock() {
+        return uninterruptibly(0);
+    }
+
+    @Override
+    public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
+        return acquire(unit.toNanos(time));
+    }
+
+    private boolean uninterruptibly(long waitNanos) {
+        boolean interrupted = false;
+        try {
+            while (true) {
+                try {
+                    return acquire(waitNanos);
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private boolean acquire(long waitNanos) throws InterruptedException {
+        Hold hold = holds.get(self());
+        if (hold == null) {
+            Optional<TicketLease> grant = tickets.acquire(wanted, waitNanos);
+            grant.ifPresent(granted -> holds.put(self(), new Hold(granted, wanted.permits(), 1)));
+            return grant.isPresent();
+        }
+        if (hold.permits != wanted.permits()) {
+            throw new IllegalStateException(
+                    "this thread holds the other side of " + wanted.name() + ", and would wait for itself");
+        }
+        if (!hold.grant.isHeld()) {
+            throw lost();
+        }
+        holds.put(self(), new Hold(hold.grant, hold.permits, hold.count + 1));
+        return true;
+    }
+
+    @Override
+    public void unlock() {
+        Hold hold = own();
+        if (hold.count > 1) {
+            holds.put(self(), new Hold(hold.grant, hold.permits, hold.count - 1));
+            return;
+        }
+        holds.remove(self());
+        try (Grant grant = hold.grant) {
+            if (!grant.isHeld()) {
+                throw lost();
+            }
+        }
+    }
+
+    private IllegalMonitorStateException lost() {
+        return new IllegalMonitorStateException(
+                "the lease of " + wanted.name() + " has ended while it was locked: another may have held it");
+    }
+
+    private Optional<Hold> hold() {
+        return Optional.ofNullable(holds.get(self())).filter(hold -> hold.permits == wanted.permits());
+    }
+
+    private Hold own() {
+        return hold().orElseThrow(
+                        () -> new IllegalMonitorStateException("this thread has not locked " + wanted.name()));
+    }
+
+    @Override
+    public Fence fence() {
+        return own().grant.fence();
+    }
+
+    @Override
+    public boolean isHeldByCurrentThread() {
+        return hold().filter(hold -> hold.grant.isHeld()).isPresent();
+    }
+
+    @Override
+    public Condition newCondition() {
+        throw new UnsupportedOperationException("a lock of the cluster has no conditions: use a latch or a watch");
+    }
+}

@@ -1,0 +1,267 @@
+package io.elastickv.embedded.internal.map;
+
+import io.elastickv.api.AsyncDistributedMap;
+import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Condition;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.ExpiryCondition;
+import io.elastickv.api.OutcomeUnknownException;
+import io.elastickv.api.PutOptions;
+import io.elastickv.api.Versioned;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.api.WriteResult;
+import io.elastickv.embedded.internal.command.SlotQuery.Entries.Detail;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.routing.ApiMapping;
+import io.elastickv.embedded.internal.routing.Store;
+import io.elastickv.embedded.internal.watch.EntryPage;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** The calls of a map, with futures. Its blocking form runs them on the caller's thread. */
+final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
+    private static final int PUTS_AT_A_TIME = 256;
+    private static final int BYTES_AT_A_TIME = 1 << 20;
+
+    private final StoreMap<K, V> map;
+    private final MapFormat<K, V> format;
+    private final Store store;
+    private final AsyncKeyValueStore raw;
+
+    AsyncMap(StoreMap<K, V> map, Store store) {
+        this.map = map;
+        this.format = map.format();
+        this.store = store;
+        this.raw = store.async();
+    }
+
+    @Override
+    public DistributedMap<K, V> blocking() {
+        return map;
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> get(K key) {
+        return getVersioned(key).thenApply(found -> found.map(Versioned::value));
+    }
+
+    @Override
+    public CompletableFuture<Optional<Versioned<V>>> getVersioned(K key) {
+        return onKey(
+                key,
+                at -> raw.get(at)
+                        .thenApply(found -> found.map(stored -> new Versioned<>(
+                                format.value(at, stored.value()), stored.version(), stored.expiresAt()))));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> containsKey(K key) {
+        return onKey(key, raw::metadata).thenApply(Optional::isPresent);
+    }
+
+    @Override
+    public CompletableFuture<Map<K, V>> getAll(Collection<? extends K> keys) {
+        return Futures.guarded(() -> raw.getAll(storeKeys(keys))).thenApply(found -> {
+            Map<K, V> values = new LinkedHashMap<>();
+            found.values().forEach((at, stored) -> values.put(format.key(at), format.value(at, stored.value())));
+            return values;
+        });
+    }
+
+    @Override
+    public CompletableFuture<Long> put(K key, V value) {
+        return onKey(key, at -> write(at, value, plain())).thenApply(WriteResult::version);
+    }
+
+    @Override
+    public CompletableFuture<Void> putAll(Map<? extends K, ? extends V> entries) {
+        return Futures.guarded(() -> {
+            List<Map.Entry<Bytes, Bytes>> encoded = new ArrayList<>();
+            entries.forEach((key, value) -> encoded.add(Map.entry(format.storeKey(key), format.encode(value))));
+            encoded.forEach(entry -> {
+                ApiMapping.checkKey(entry.getKey());
+                ApiMapping.checkValue(entry.getValue());
+            });
+            return putFrom(encoded, 0).exceptionally(AsyncMap::partly).thenRun(() -> {});
+        });
+    }
+
+    @Override
+    public CompletableFuture<Boolean> putIfAbsent(K key, V value) {
+        return compareAndSet(key, 0, value);
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> getAndPut(K key, V value) {
+        return onKey(
+                key,
+                at -> write(at, value, plain().returnPrevious()).thenApply(result -> decode(at, result.previous())));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> compareAndSet(K key, long expectedVersion, V value) {
+        return onKey(key, at -> write(at, value, ifVersion(expectedVersion))).thenApply(WriteResult::applied);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> remove(K key) {
+        return onKey(key, raw::delete);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> compareAndRemove(K key, long expectedVersion) {
+        return onKey(key, at -> raw.delete(at, Condition.versionIs(expectedVersion)))
+                .thenApply(WriteResult::applied);
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> getAndRemove(K key) {
+        return onKey(key, at -> raw.getAndDelete(at).thenApply(before -> decode(at, before)));
+    }
+
+    @Override
+    public CompletableFuture<Long> removeAll(Collection<? extends K> keys) {
+        return Futures.guarded(() -> raw.deleteAll(storeKeys(keys)));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> expire(K key, Expiry expiry) {
+        return onKey(key, at -> raw.expire(at, expiry, ExpiryCondition.ALWAYS));
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> compute(K key, BiFunction<? super K, @Nullable V, @Nullable V> function) {
+        return onKey(
+                key,
+                at -> attempt(
+                        at,
+                        old -> Optional.ofNullable(function.apply(key, old.orElse(null))),
+                        0,
+                        store.deadlineNanos()));
+    }
+
+    @Override
+    public CompletableFuture<V> computeIfAbsent(K key, Function<? super K, ? extends V> function) {
+        return get(key).thenCompose(found -> {
+            if (found.isPresent()) {
+                return CompletableFuture.completedFuture(found.get());
+            }
+            Bytes at = format.storeKey(key);
+            V made = function.apply(key);
+            return write(at, made, ifVersion(0).returnPrevious())
+                    .thenApply(result -> decode(at, result.previous()).orElse(made));
+        });
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> merge(
+            K key, V value, BiFunction<? super V, ? super V, @Nullable V> function) {
+        return onKey(
+                key,
+                at -> attempt(
+                        at,
+                        old -> old.isEmpty()
+                                ? Optional.of(value)
+                                : Optional.ofNullable(function.apply(old.get(), value)),
+                        0,
+                        store.deadlineNanos()));
+    }
+
+    @Override
+    public CompletableFuture<Long> size() {
+        return sum(Detail.COUNT, page -> CompletableFuture.completedFuture(page.count()));
+    }
+
+    @Override
+    public CompletableFuture<Void> clear() {
+        return sum(Detail.KEYS, page -> raw.deleteAll(page.entries().keySet()))
+                .exceptionally(AsyncMap::partly)
+                .thenRun(() -> {});
+    }
+
+    private <T> CompletableFuture<T> onKey(K key, Function<Bytes, CompletableFuture<T>> call) {
+        return Futures.guarded(() -> call.apply(format.storeKey(key)));
+    }
+
+    private List<Bytes> storeKeys(Collection<? extends K> keys) {
+        return keys.stream().map(format::storeKey).toList();
+    }
+
+    private Optional<V> decode(Bytes at, Optional<VersionedValue> found) {
+        return found.map(stored -> format.value(at, stored.value()));
+    }
+
+    private PutOptions plain() {
+        return PutOptions.defaults().expiry(map.expiryOr(Expiry.never()));
+    }
+
+    private PutOptions ifVersion(long version) {
+        return PutOptions.defaults().when(Condition.versionIs(version)).expiry(map.expiryOr(Expiry.keep()));
+    }
+
+    private CompletableFuture<WriteResult> write(Bytes at, V value, PutOptions options) {
+        return map.bounded(raw.put(at, format.encode(value), options));
+    }
+
+    private CompletableFuture<Long> putFrom(List<Map.Entry<Bytes, Bytes>> entries, int from) {
+        List<CompletableFuture<WriteResult>> puts = new ArrayList<>();
+        for (long bytes = 0;
+                from + puts.size() < entries.size() && puts.size() < PUTS_AT_A_TIME && bytes < BYTES_AT_A_TIME; ) {
+            Map.Entry<Bytes, Bytes> entry = entries.get(from + puts.size());
+            puts.add(raw.put(entry.getKey(), entry.getValue(), plain()));
+            bytes += entry.getValue().length();
+        }
+        return puts.isEmpty()
+                ? CompletableFuture.completedFuture((long) from)
+                : map.bounded(Futures.all(puts.stream())).thenCompose(done -> putFrom(entries, from + done.size()));
+    }
+
+    private static Long partly(Throwable failure) {
+        Throwable cause = Futures.cause(failure);
+        throw new OutcomeUnknownException("a part of it may have been done: " + cause.getMessage(), cause);
+    }
+
+    private CompletableFuture<Optional<V>> attempt(
+            Bytes at, UnaryOperator<Optional<V>> function, int attempt, long deadlineNanos) {
+        return store.until(deadlineNanos).async().get(at).thenCompose(found -> {
+            Optional<V> next = function.apply(decode(at, found));
+            if (next.isEmpty() && found.isEmpty()) {
+                return CompletableFuture.completedFuture(next);
+            }
+            PutOptions unchanged = ifVersion(found.map(VersionedValue::version).orElse(0L));
+            AsyncKeyValueStore inTime = store.until(deadlineNanos).async();
+            CompletableFuture<WriteResult> written = next.isPresent()
+                    ? map.bounded(inTime.put(at, format.encode(next.get()), unchanged))
+                    : inTime.delete(at, unchanged.condition());
+            return written.thenCompose(result -> result.applied()
+                    ? CompletableFuture.completedFuture(next)
+                    : store.backOff(attempt, deadlineNanos)
+                            .thenCompose(over -> attempt(at, function, attempt + 1, deadlineNanos)));
+        });
+    }
+
+    /** Goes through all pages, one after the other. */
+    CompletableFuture<Long> sum(Detail detail, Function<EntryPage, CompletableFuture<Long>> each) {
+        return sum(EntryPage.ofMap(format.prefix, detail), each, 0);
+    }
+
+    private CompletableFuture<Long> sum(
+            EntryPage.@Nullable Source source, Function<EntryPage, CompletableFuture<Long>> each, long before) {
+        return source == null
+                ? CompletableFuture.completedFuture(before)
+                : source.read(store)
+                        .thenCompose(
+                                page -> each.apply(page).thenCompose(count -> sum(page.next(), each, before + count)));
+    }
+}

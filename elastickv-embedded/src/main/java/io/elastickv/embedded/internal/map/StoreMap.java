@@ -1,0 +1,231 @@
+package io.elastickv.embedded.internal.map;
+
+import io.elastickv.api.AsyncDistributedMap;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.NearCache;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.Versioned;
+import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.routing.ApiMapping;
+import io.elastickv.embedded.internal.routing.Store;
+import io.elastickv.embedded.internal.watch.ChangePolls;
+import io.elastickv.embedded.internal.watch.Decoder;
+import io.elastickv.embedded.internal.watch.KeyWatch;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A {@link DistributedMap}: its settings, and the blocking form of {@link AsyncMap}. */
+public final class StoreMap<K, V> implements DistributedMap<K, V> {
+    private final Store store;
+    private final ChangePolls polls;
+    private final MapFormat<K, V> format;
+    private final @Nullable Expiry expiry;
+    private final @Nullable SizeBound bound;
+
+    public StoreMap(Store store, ChangePolls polls, MapFormat<K, V> format) {
+        this(store, polls, format, null, null);
+    }
+
+    private StoreMap(
+            Store store,
+            ChangePolls polls,
+            MapFormat<K, V> format,
+            @Nullable Expiry expiry,
+            @Nullable SizeBound bound) {
+        this.store = store;
+        this.polls = polls;
+        this.format = format;
+        this.expiry = expiry;
+        this.bound = bound;
+    }
+
+    public MapFormat<K, V> format() {
+        return format;
+    }
+
+    public Expiry expiryOr(Expiry otherwise) {
+        return expiry == null ? otherwise : expiry;
+    }
+
+    /** Something was written that may have made the map larger. */
+    public void written() {
+        if (bound != null) {
+            bound.written();
+        }
+    }
+
+    <T> CompletableFuture<T> bounded(CompletableFuture<T> write) {
+        return bound == null ? write : write.whenComplete((result, failure) -> written());
+    }
+
+    private <T> T await(boolean changes, Function<AsyncMap<K, V>, CompletableFuture<T>> call) {
+        return store.await(changes, here -> call.apply(new AsyncMap<>(this, here)));
+    }
+
+    @Override
+    public String name() {
+        return format.name;
+    }
+
+    @Override
+    public AsyncDistributedMap<K, V> async() {
+        return new AsyncMap<>(this, store);
+    }
+
+    @Override
+    public DistributedMap<K, V> withTimeout(Duration timeout) {
+        return new StoreMap<>(store.withTimeout(timeout), polls, format, expiry, bound);
+    }
+
+    @Override
+    public DistributedMap<K, V> withExpiry(Expiry other) {
+        return new StoreMap<>(store, polls, format, Objects.requireNonNull(other, "expiry"), bound);
+    }
+
+    @Override
+    public DistributedMap<K, V> withMaxSize(long entries) {
+        return new StoreMap<>(store, polls, format, expiry, new SizeBound(store, new AsyncMap<>(this, store), entries));
+    }
+
+    @Override
+    public Optional<V> get(K key) {
+        return await(false, map -> map.get(key));
+    }
+
+    @Override
+    public Optional<Versioned<V>> getVersioned(K key) {
+        return await(false, map -> map.getVersioned(key));
+    }
+
+    @Override
+    public boolean containsKey(K key) {
+        return await(false, map -> map.containsKey(key));
+    }
+
+    @Override
+    public Map<K, V> getAll(Collection<? extends K> keys) {
+        return await(false, map -> map.getAll(keys));
+    }
+
+    @Override
+    public long put(K key, V value) {
+        return await(true, map -> map.put(key, value));
+    }
+
+    @Override
+    public void putAll(Map<? extends K, ? extends V> entries) {
+        await(true, map -> map.putAll(entries));
+    }
+
+    @Override
+    public boolean putIfAbsent(K key, V value) {
+        return await(true, map -> map.putIfAbsent(key, value));
+    }
+
+    @Override
+    public Optional<V> getAndPut(K key, V value) {
+        return await(true, map -> map.getAndPut(key, value));
+    }
+
+    @Override
+    public boolean compareAndSet(K key, long expectedVersion, V value) {
+        return await(true, map -> map.compareAndSet(key, expectedVersion, value));
+    }
+
+    @Override
+    public boolean remove(K key) {
+        return await(true, map -> map.remove(key));
+    }
+
+    @Override
+    public boolean compareAndRemove(K key, long expectedVersion) {
+        return await(true, map -> map.compareAndRemove(key, expectedVersion));
+    }
+
+    @Override
+    public Optional<V> getAndRemove(K key) {
+        return await(true, map -> map.getAndRemove(key));
+    }
+
+    @Override
+    public long removeAll(Collection<? extends K> keys) {
+        return await(true, map -> map.removeAll(keys));
+    }
+
+    @Override
+    public boolean expire(K key, Expiry expiry) {
+        return await(true, map -> map.expire(key, expiry));
+    }
+
+    @Override
+    public Optional<V> compute(K key, BiFunction<? super K, @Nullable V, @Nullable V> function) {
+        return await(true, map -> map.compute(key, function));
+    }
+
+    @Override
+    public V computeIfAbsent(K key, Function<? super K, ? extends V> function) {
+        return await(true, map -> map.computeIfAbsent(key, function));
+    }
+
+    @Override
+    public Optional<V> merge(K key, V value, BiFunction<? super V, ? super V, @Nullable V> function) {
+        return await(true, map -> map.merge(key, value, function));
+    }
+
+    @Override
+    public long size() {
+        return await(false, map -> map.size());
+    }
+
+    @Override
+    public void clear() {
+        await(true, map -> map.clear());
+    }
+
+    @Override
+    public Iterable<Map.Entry<K, V>> entries() {
+        return () -> new EntryIterator<>(store, format, format.prefix);
+    }
+
+    @Override
+    public Iterable<Map.Entry<K, V>> entries(K prefix) {
+        byte[] encoded = ApiMapping.checkKey(storeKey(prefix));
+        return () -> new EntryIterator<>(store, format, encoded);
+    }
+
+    @Override
+    public ConcurrentMap<K, V> asMap() {
+        return new MapView<>(this);
+    }
+
+    @Override
+    public Watch<K, V> watch() {
+        return new KeyWatch<>(polls, store, UnsafeBytes.wrap(format.prefix), false, format);
+    }
+
+    @Override
+    public Watch<K, V> watch(K key) {
+        return new KeyWatch<>(polls, store, storeKey(key), true, format);
+    }
+
+    @Override
+    public NearCache<K, V> cached(int maxEntries) {
+        return new WatchedCache<>(
+                this, maxEntries, new KeyWatch<>(polls, store, UnsafeBytes.wrap(format.prefix), false, Decoder.RAW));
+    }
+
+    @Override
+    public Bytes storeKey(K key) {
+        return format.storeKey(key);
+    }
+}

@@ -1,0 +1,57 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.api.ElastickvException;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+
+/**
+ * Runs the stages of a future on the thread that waits for it. So what takes several steps is written once, with
+ * futures, and its blocking form needs no other thread and runs the caller's code where the caller is.
+ */
+final class CallerThread implements Executor {
+    private final BlockingQueue<Runnable> stages = new LinkedBlockingQueue<>();
+
+    static void checkMayBlock() {
+        if (EventLoop.isOnAny()) {
+            throw new IllegalStateException(
+                    "a blocking call on " + Thread.currentThread().getName()
+                            + ", a thread of the node that must answer it, would wait for itself: call async(), or on"
+                            + " another thread");
+        }
+    }
+
+    static ElastickvException interrupted(boolean changes) {
+        return Failures.of(changes, "the waiting thread was interrupted");
+    }
+
+    @Override
+    public void execute(Runnable stage) {
+        stages.add(stage);
+    }
+
+    /** After an interrupt the remaining stages do not run. */
+    <T> T await(CompletableFuture<T> future, boolean changes) {
+        CompletableFuture<T> unused = future.whenComplete((value, failure) -> execute(() -> {}));
+        try {
+            while (!future.isDone()) {
+                stages.take().run();
+            }
+            return future.join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw interrupted(changes);
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof ElastickvException ours) {
+                ours.fillInStackTrace(); // the caller's helps, not the loop's
+            }
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.embedded.internal.command.Query;
+import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.SlotAnswer;
+import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.command.Ticket;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.ProposalCallback;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.system.Feeds;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds back the answer "nothing yet" until the replica has applied something that matters, or a second is over. On its
+ * loop.
+ */
+final class LongPoll implements ShardEndpoint.QueryReply {
+    /** Half of the time after which the asker takes the replica for silent. */
+    private static final long WAIT_NANOS = 1_000_000_000L;
+
+    private final EventLoop loop;
+    private final ShardStateMachine machine;
+    private final Query query;
+    private final ShardEndpoint.QueryReply reply;
+    private final Runnable answerAnew;
+    private boolean woken;
+
+    LongPoll(
+            EventLoop loop,
+            ShardStateMachine machine,
+            Query query,
+            ShardEndpoint.QueryReply reply,
+            Runnable answerAnew) {
+        this.loop = loop;
+        this.machine = machine;
+        this.query = query;
+        this.reply = reply;
+        this.answerAnew = answerAnew;
+    }
+
+    static boolean mayWait(Query query) {
+        return query instanceof SlotQuery.Changes || (query instanceof SlotQuery.Turn turn && turn.ticket() != 0);
+    }
+
+    @Override
+    public void answered(QueryResult result) {
+        if (result instanceof SlotAnswer.Changes changes && changes.status() == SlotAnswer.Changes.Status.NOTHING_NEW) {
+            await(Feeds.idOf(((SlotQuery.Changes) query).keys()), result);
+        } else if (result instanceof SlotAnswer.Turn turn && turn.token() == Ticket.WAITING && !turn.stale()) {
+            await(((SlotQuery.Turn) query).ticket(), result);
+        } else {
+            reply.answered(result);
+        }
+    }
+
+    private void await(Object subject, QueryResult nothingYet) {
+        Runnable cancel = machine.system().waiters.add(subject, () -> {
+            woken = true;
+            loop.executeUnlessEnded(answerAnew);
+        });
+        loop.tickAt(
+                now -> {
+                    if (!woken) {
+                        cancel.run();
+                        reply.answered(nothingYet);
+                    }
+                },
+                loop.nowNanos() + WAIT_NANOS);
+    }
+
+    @Override
+    public void refused(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
+        reply.refused(reason, leaderHint);
+    }
+}

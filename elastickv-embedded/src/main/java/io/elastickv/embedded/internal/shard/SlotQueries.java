@@ -1,0 +1,88 @@
+package io.elastickv.embedded.internal.shard;
+
+import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.Query;
+import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.SlotAnswer;
+import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.command.SlotQuery.Entries.Detail;
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.Timed;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Answers {@link SlotQuery}s: those for entries of a map on any thread, the others on the apply thread. */
+final class SlotQueries {
+    private static final byte[] NOTHING = {};
+    private static final int PAGE_ENTRIES = 1_000;
+    private static final int COUNTED_ENTRIES = 100_000;
+    private static final long PAGE_BYTES = 1 << 20;
+
+    private SlotQueries() {}
+
+    /** @param version that of the last command applied */
+    static QueryResult answer(AppliedState state, SlotQuery query, long version, long readTimeMillis) {
+        long now = Math.max(readTimeMillis, state.store.logTimeMillis());
+        if (!state.owned.contains(query.slot())) {
+            return new QueryResult.WrongShard(state.epoch);
+        } else if (query instanceof SlotQuery.Changes changes) {
+            return state.system.feeds.read(changes, version, now);
+        } else if (query instanceof SlotQuery.Turn turn) {
+            return state.system.leases.turn(turn, now);
+        } else if (query instanceof SlotQuery.Observe observe) {
+            return observe(state, observe, version, now);
+        }
+        int last = state.owned.endOfRun(query.slot());
+        QueryResult page = entries(state.store, (SlotQuery.Entries) query, last, now);
+        state.store.checkKept(last);
+        return page;
+    }
+
+    private static QueryResult observe(AppliedState state, SlotQuery.Observe query, long version, long now) {
+        QueryResult read = state.queries.execute(new Query.GetMany(query.keys()), now, true);
+        if (!(read instanceof QueryResult.Values found)) {
+            return read;
+        }
+        List<SlotAnswer.Observed.Seen> seen = new ArrayList<>();
+        for (byte[] key : query.keys()) {
+            StoredValue value = found.values().get(seen.size());
+            EntryInfo evenExpired = state.store.peekInfo(query.slot(), key);
+            seen.add(new SlotAnswer.Observed.Seen(
+                    value == null || query.withValues() ? value : withoutValue(evenExpired),
+                    evenExpired == null ? state.system.removals.absentSince(key, version) : evenExpired.version()));
+        }
+        return new SlotAnswer.Observed(version, seen);
+    }
+
+    private static @Nullable StoredValue withoutValue(@Nullable EntryInfo entry) {
+        return entry == null ? null : new StoredValue(NOTHING, entry.version(), entry.expiresAtMillis());
+    }
+
+    private static SlotAnswer.Entries entries(ShardStore store, SlotQuery.Entries query, int last, long now) {
+        List<Piece.Entry> found = new ArrayList<>();
+        long count = 0;
+        long bytes = 0;
+        for (int slot = query.slot(); slot <= last; slot++) {
+            byte[] key = slot == query.slot() ? query.afterKey() : NOTHING;
+            while ((key = store.index().next(slot, query.prefix(), key)) != null) {
+                StoredValue value = query.detail() == Detail.VALUES
+                        ? store.get(slot, key).value()
+                        : withoutValue(store.describe(slot, key).value());
+                if (value == null || Timed.isExpired(value.expiresAtMillis(), now)) {
+                    continue;
+                }
+                if (query.detail() != Detail.COUNT) {
+                    found.add(new Piece.Entry(key, value));
+                    bytes += key.length + value.value().length;
+                }
+                if (++count == COUNTED_ENTRIES || found.size() == PAGE_ENTRIES || bytes >= PAGE_BYTES) {
+                    return new SlotAnswer.Entries(count, found, slot, key);
+                }
+            }
+        }
+        return new SlotAnswer.Entries(count, found, last + 1, NOTHING);
+    }
+}

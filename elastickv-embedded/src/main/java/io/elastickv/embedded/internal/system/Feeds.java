@@ -1,0 +1,235 @@
+package io.elastickv.embedded.internal.system;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.ChangePosition;
+import io.elastickv.embedded.internal.command.CursorRange;
+import io.elastickv.embedded.internal.command.KeyChange;
+import io.elastickv.embedded.internal.command.KeySelector;
+import io.elastickv.embedded.internal.command.SlotAnswer;
+import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.command.WatchCommand;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records the changes of the keys that are watched on a shard, and bounds their history (ADR 0030). Its constants are
+ * rules of the log.
+ */
+public final class Feeds {
+    /** 64 MiB in a cluster, divided as the slots are. */
+    private static final long BYTES_PER_SLOT = 4 << 10;
+
+    private static final long LEAST_BYTES = 2 << 20;
+    private static final int MAX_HISTORIES = 64;
+
+    private record Pending(History history, int slot, KeyChange change) {}
+
+    private final SystemEntries entries;
+    private final Waiters waiters;
+    private final Map<UUID, Feed> feeds = new TreeMap<>();
+    private final Map<ByteKey, Feed> ofKeys = new HashMap<>();
+    private final List<Feed> ofPrefixes = new ArrayList<>();
+    private final List<Pending> pending = new ArrayList<>();
+    private int ordinal;
+    private long bytes;
+    private long nextExpiryMillis = Long.MAX_VALUE;
+
+    public Feeds(SystemEntries entries, Waiters waiters) {
+        this.entries = entries;
+        this.waiters = waiters;
+        entries.keys(ReservedKeys.FEED).forEach(key -> add(History.load(entries, key)));
+        for (byte[] key : entries.keys(ReservedKeys.CHANGE)) {
+            Feed feed = Objects.requireNonNull(feeds.get(History.watchOf(key)));
+            Objects.requireNonNull(feed.at(KeySlot.of(key))).index(key);
+        }
+        recount();
+    }
+
+    /** What a watch is known by. */
+    public static UUID idOf(KeySelector keys) {
+        try {
+            ByteBuffer hash =
+                    ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(ByteWriter.encode(keys)));
+            return new UUID(hash.getLong(), hash.getLong());
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java platform has SHA-256", e);
+        }
+    }
+
+    private Feed feedOf(KeySelector keys) {
+        return feeds.computeIfAbsent(idOf(keys), id -> {
+            Feed feed = new Feed(keys);
+            if (keys.exact()) {
+                ofKeys.put(new ByteKey(keys.bytes()), feed);
+            } else {
+                ofPrefixes.add(feed);
+            }
+            return feed;
+        });
+    }
+
+    private void add(History history) {
+        feedOf(history.keys).histories.put(history.first, history);
+        nextExpiryMillis = Math.min(nextExpiryMillis, history.untilMillis);
+    }
+
+    private List<History> histories() {
+        return feeds.values().stream()
+                .flatMap(feed -> feed.histories.values().stream())
+                .toList();
+    }
+
+    private void recount() {
+        bytes = histories().stream().mapToLong(history -> history.bytes).sum();
+    }
+
+    /** Keeps the changes in all slots of the shard that the keys can be in. */
+    public void watch(WatchCommand command) {
+        KeySelector keys = command.keys();
+        int first = keys.exact() ? command.slot() : entries.firstSlot;
+        int last = keys.exact() ? command.slot() : entries.lastSlot;
+        long until = entries.now() + Feed.RETENTION_MILLIS;
+        Feed feed = feedOf(keys);
+        for (int slot = first; slot <= last; ) {
+            History history = feed.at(slot);
+            if (history == null) {
+                Integer next = feed.histories.higherKey(slot);
+                history = new History(
+                        entries,
+                        keys,
+                        new CursorRange(slot, next == null ? last : next - 1, ChangePosition.after(entries.version())),
+                        until);
+                add(history);
+            }
+            history.untilMillis = until;
+            history.save();
+            slot = history.last + 1;
+        }
+        if (feed.histories.size() > MAX_HISTORIES) {
+            History whole = new History(entries, keys, new CursorRange(first, last, feed.head()), until);
+            feed.histories.values().forEach(History::delete);
+            feed.histories.clear();
+            add(whole);
+            whole.save();
+            recount();
+        }
+    }
+
+    /** Notes a change of the present command, if its key is watched. */
+    public void changed(int slot, KeyChange.Kind kind, byte[] key, byte[] value) {
+        if (feeds.isEmpty() || ReservedKeys.isSystem(key)) {
+            return;
+        }
+        KeyChange change = new KeyChange(new ChangePosition(entries.version(), ordinal++), kind, key, value);
+        note(ofKeys.isEmpty() ? null : ofKeys.get(new ByteKey(key)), slot, change);
+        for (Feed feed : ofPrefixes) {
+            if (feed.keys.matches(key)) {
+                note(feed, slot, change);
+            }
+        }
+    }
+
+    private void note(@Nullable Feed feed, int slot, KeyChange change) {
+        History history = feed == null ? null : feed.at(slot);
+        if (history != null) {
+            pending.add(new Pending(history, slot, change));
+        }
+    }
+
+    /** After each command: stores what was noted, and drops what is too much or too old. */
+    public void endCommand() {
+        if (feeds.isEmpty()) {
+            return;
+        }
+        for (Pending one : pending) {
+            bytes -= one.history.bytes;
+            one.history.append(one.slot, one.change);
+            bytes += one.history.bytes;
+            waiters.wake(one.history.watch);
+        }
+        pending.clear();
+        ordinal = 0;
+        if (entries.now() >= nextExpiryMillis) {
+            expire();
+        }
+        long budget = Math.max(LEAST_BYTES, BYTES_PER_SLOT * (entries.lastSlot - entries.firstSlot + 1));
+        if (bytes > budget) {
+            trimTo(budget - budget / 32);
+        }
+    }
+
+    /** Takes from the largest, so that a busy watch does not cost a quiet one its history. */
+    private void trimTo(long most) {
+        List<History> bySize = histories().stream()
+                .sorted(Comparator.comparingLong(history -> history.bytes))
+                .toList();
+        bytes = 0;
+        for (int i = 0; i < bySize.size(); i++) {
+            History history = bySize.get(i);
+            long share = (most - bytes) / (bySize.size() - i);
+            if (history.bytes > share) {
+                history.trimTo(share);
+                history.save();
+            }
+            bytes += history.bytes;
+        }
+    }
+
+    private void expire() {
+        nextExpiryMillis = Long.MAX_VALUE;
+        for (History history : histories()) {
+            if (history.untilMillis > entries.now()) {
+                nextExpiryMillis = Math.min(nextExpiryMillis, history.untilMillis);
+            } else {
+                history.delete();
+                feedOf(history.keys).histories.remove(history.first);
+            }
+        }
+        List.of(feeds.values(), ofKeys.values(), ofPrefixes)
+                .forEach(all -> all.removeIf(feed -> feed.histories.isEmpty()));
+        recount();
+    }
+
+    /** All keys are about to be deleted at once, of which watches are told by a reset. */
+    public void restart() {
+        histories().forEach(history -> history.restartAt(ChangePosition.after(entries.version())));
+        bytes = 0;
+        waiters.wakeAll();
+    }
+
+    /**
+     * Before the shard is divided at this slot: each side gets entries of its own. This object is of no use afterwards.
+     */
+    public void divideBefore(int slot) {
+        for (History history : histories()) {
+            if (history.first < slot && slot <= history.last) {
+                new History(
+                                entries,
+                                history.keys,
+                                new CursorRange(slot, history.last, history.floor),
+                                history.untilMillis)
+                        .save();
+                history.last = slot - 1;
+                history.save();
+            }
+        }
+    }
+
+    public SlotAnswer.Changes read(SlotQuery.Changes query, long version, long nowMillis) {
+        Feed feed = feeds.get(idOf(query.keys()));
+        return feed == null ? Feed.UNWATCHED : feed.read(query.ranges(), entries.lastSlot, version, nowMillis);
+    }
+}

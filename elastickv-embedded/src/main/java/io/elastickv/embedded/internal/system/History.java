@@ -1,0 +1,149 @@
+package io.elastickv.embedded.internal.system;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.ChangePosition;
+import io.elastickv.embedded.internal.command.CommandLimits;
+import io.elastickv.embedded.internal.command.CursorRange;
+import io.elastickv.embedded.internal.command.KeyChange;
+import io.elastickv.embedded.internal.command.KeySelector;
+import io.elastickv.embedded.internal.command.SlotAnswer;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * The latest changes of one watch in a run of slots. It is an entry in the first of them, and each change is one in the
+ * slot of its key, named by watch, position and size; so this index can be made of the keys alone.
+ */
+final class History {
+    /** What a change costs beside its bytes: its key, and its places in the store and in the indexes. */
+    private static final int OVERHEAD_BYTES = 256;
+
+    final UUID watch;
+    final KeySelector keys;
+    final int first;
+    int last;
+
+    /** All changes behind it are here. */
+    ChangePosition floor;
+
+    long untilMillis;
+    long bytes;
+    private final SystemEntries entries;
+    private final TreeMap<ChangePosition, byte[]> changes = new TreeMap<>();
+
+    History(SystemEntries entries, KeySelector keys, CursorRange range, long untilMillis) {
+        this.entries = entries;
+        this.watch = Feeds.idOf(keys);
+        this.keys = keys;
+        this.first = range.first();
+        this.last = range.last();
+        this.floor = range.position();
+        this.untilMillis = untilMillis;
+    }
+
+    static History load(SystemEntries entries, byte[] key) {
+        return entries.get(key, in -> new History(entries, KeySelector.read(in), CursorRange.read(in), in.getLong()));
+    }
+
+    void save() {
+        entries.put(
+                key(),
+                out -> out.put(keys).put(new CursorRange(first, last, floor)).putLong(untilMillis),
+                0);
+    }
+
+    void delete() {
+        trimTo(0);
+        entries.remove(key());
+    }
+
+    private byte[] key() {
+        return ReservedKeys.system(ReservedKeys.FEED, first, ByteWriter.encode(this::putWatch));
+    }
+
+    private ByteWriter putWatch(ByteWriter out) {
+        return out.putLong(watch.getMostSignificantBits()).putLong(watch.getLeastSignificantBits());
+    }
+
+    static UUID watchOf(byte[] changeKey) {
+        ByteBuffer name = ReservedKeys.nameOf(changeKey);
+        return new UUID(name.getLong(), name.getLong());
+    }
+
+    private static int sizeOf(byte[] changeKey) {
+        return OVERHEAD_BYTES + ByteBuffer.wrap(changeKey).getInt(changeKey.length - Integer.BYTES);
+    }
+
+    void append(int slot, KeyChange change) {
+        int size = ByteWriter.sizeOf(change);
+        ChangePosition at = change.position();
+        if (size >= CommandLimits.MAX_VALUE_BYTES) {
+            restartAt(at);
+            return;
+        }
+        byte[] key = ReservedKeys.system(
+                ReservedKeys.CHANGE,
+                slot,
+                ByteWriter.encode(out ->
+                        putWatch(out).putLong(at.version()).putInt(at.ordinal()).putInt(size)));
+        entries.put(key, change, 0);
+        index(key);
+    }
+
+    void index(byte[] changeKey) {
+        ByteBuffer name = ReservedKeys.nameOf(changeKey);
+        name.position(name.position() + 2 * Long.BYTES);
+        changes.put(new ChangePosition(name.getLong(), name.getInt()), changeKey);
+        bytes += sizeOf(changeKey);
+    }
+
+    /** Drops the oldest changes; {@link #save} has to follow. */
+    void trimTo(long mostBytes) {
+        while (bytes > mostBytes) {
+            Map.Entry<ChangePosition, byte[]> oldest = changes.pollFirstEntry();
+            entries.remove(oldest.getValue());
+            bytes -= sizeOf(oldest.getValue());
+            floor = oldest.getKey();
+        }
+    }
+
+    /** Whoever has not seen all up to {@code position} has missed something. */
+    void restartAt(ChangePosition position) {
+        trimTo(0);
+        floor = position;
+        save();
+    }
+
+    ChangePosition head() {
+        return changes.isEmpty() ? floor : changes.lastKey();
+    }
+
+    /**
+     * About {@code mostBytes} of the changes behind a range within these slots; behind the last one the cursor is
+     * {@code end}.
+     */
+    SlotAnswer.Changes.Part read(CursorRange range, ChangePosition end, long mostBytes) {
+        List<KeyChange> found = new ArrayList<>();
+        long left = mostBytes;
+        ChangePosition reached = range.position();
+        for (Map.Entry<ChangePosition, byte[]> change :
+                changes.tailMap(reached, false).entrySet()) {
+            if (left <= 0) {
+                return new SlotAnswer.Changes.Part(found, new CursorRange(range.first(), range.last(), reached));
+            }
+            int slot = KeySlot.of(change.getValue());
+            if (slot >= range.first() && slot <= range.last()) {
+                found.add(entries.get(change.getValue(), KeyChange::read));
+                left -= sizeOf(change.getValue());
+            }
+            reached = change.getKey();
+        }
+        return new SlotAnswer.Changes.Part(found, new CursorRange(range.first(), range.last(), end.max(reached)));
+    }
+}

@@ -1,0 +1,135 @@
+package io.elastickv.embedded.internal.system;
+
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.Blocker;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The prepared transactions of a shard, and the locks that they have on keys. Any thread may ask what blocks a key. */
+public final class Intents {
+    private record KeyLock(Intent intent, boolean exclusive) {}
+
+    private final SystemEntries entries;
+    private final TreeMap<ByteKey, Intent> intents = new TreeMap<>();
+
+    /** The lists are replaced, never changed. */
+    private final Map<ByteKey, List<KeyLock>> locks = new ConcurrentHashMap<>();
+
+    public Intents(SystemEntries entries) {
+        this.entries = entries;
+        entries.keys(ReservedKeys.INTENT).forEach(key -> lock(key, entries.get(key, Intent::read)));
+    }
+
+    private static byte[] keyOf(TransactionId id, int slot) {
+        return ReservedKeys.system(ReservedKeys.INTENT, slot, ByteWriter.encode(id));
+    }
+
+    /**
+     * The keys of a batch, each with whether it may change. One that may expire counts so: nobody must see it dead
+     * before the commit.
+     */
+    private static Map<ByteKey, Boolean> footprint(Command.AtomicBatch batch) {
+        Map<ByteKey, Boolean> keys = new LinkedHashMap<>();
+        batch.requirements()
+                .forEach(required -> keys.put(
+                        new ByteKey(required.key()),
+                        required.condition() instanceof Precondition.Unchanged seen && seen.expiresAtMillis() != 0));
+        batch.steps()
+                .forEach(step ->
+                        keys.merge(new ByteKey(step.key()), !(step instanceof Command.Get), Boolean::logicalOr));
+        return keys;
+    }
+
+    public void add(TransactionCommand.Prepare prepare) {
+        byte[] key = keyOf(prepare.id(), prepare.slot());
+        Intent intent = new Intent(prepare, entries.now());
+        entries.put(key, intent, 0);
+        lock(key, intent);
+    }
+
+    private void lock(byte[] entryKey, Intent intent) {
+        intents.put(new ByteKey(entryKey), intent);
+        footprint(intent.prepared().batch())
+                .forEach((key, exclusive) -> locks.merge(
+                        key,
+                        List.of(new KeyLock(intent, exclusive)),
+                        (some, more) ->
+                                Stream.concat(some.stream(), more.stream()).toList()));
+    }
+
+    public @Nullable Intent find(TransactionId id, int slot) {
+        return intents.get(new ByteKey(keyOf(id, slot)));
+    }
+
+    /** After its writes, if it has committed: a reader that finds no lock has to find them. */
+    public void remove(Intent intent) {
+        TransactionId id = intent.prepared().id();
+        byte[] entryKey = keyOf(id, intent.prepared().slot());
+        entries.remove(entryKey);
+        intents.remove(new ByteKey(entryKey));
+        for (ByteKey key : footprint(intent.prepared().batch()).keySet()) {
+            locks.computeIfPresent(key, (same, held) -> {
+                List<KeyLock> rest = held.stream()
+                        .filter(lock -> !lock.intent.prepared().id().equals(id))
+                        .toList();
+                return rest.isEmpty() ? null : rest;
+            });
+        }
+    }
+
+    /** The oldest transaction that keeps a key from being read, or changed; null if none does. */
+    public @Nullable Blocker blocker(byte[] key, boolean changes, long nowMillis) {
+        List<KeyLock> held = locks.isEmpty() ? null : locks.get(new ByteKey(key));
+        return held == null
+                ? null
+                : oldest(held.stream()
+                        .filter(lock -> changes || lock.exclusive)
+                        .map(lock -> lock.intent.asBlocker(nowMillis)));
+    }
+
+    public @Nullable Blocker blocker(List<byte[]> keys, boolean changes, long nowMillis) {
+        return locks.isEmpty()
+                ? null
+                : oldest(keys.stream().flatMap(key -> Stream.ofNullable(blocker(key, changes, nowMillis))));
+    }
+
+    /** What keeps a command on the callers' keys from being applied now. */
+    public @Nullable Blocker blocker(Command command) {
+        long now = entries.now();
+        if (intents.isEmpty()) {
+            return null;
+        } else if (command instanceof Command.Step step) {
+            return blocker(step.key(), true, now);
+        } else if (command instanceof Command.Increment increment) {
+            return blocker(increment.key(), true, now);
+        } else if (command instanceof Command.PutAll all) {
+            return blocker(all.keys(), true, now);
+        } else if (command instanceof Command.DeleteAll all) {
+            return blocker(all.keys(), true, now);
+        } else if (command instanceof Command.AtomicBatch batch) {
+            return oldest(footprint(batch).entrySet().stream()
+                    .flatMap(key -> Stream.ofNullable(blocker(key.getKey().bytes, key.getValue(), now))));
+        }
+        return command instanceof Command.Clear || command instanceof Command.ClearAround ? oldest(all(now)) : null;
+    }
+
+    public Stream<Blocker> all(long nowMillis) {
+        return intents.values().stream().map(intent -> intent.asBlocker(nowMillis));
+    }
+
+    private static @Nullable Blocker oldest(Stream<Blocker> blockers) {
+        return blockers.min(Comparator.comparing(Blocker::transaction)).orElse(null);
+    }
+}

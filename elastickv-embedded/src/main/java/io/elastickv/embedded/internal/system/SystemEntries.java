@@ -1,0 +1,109 @@
+package io.elastickv.embedded.internal.system;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The system entries of a run of slots, and the command that is being applied to them. */
+public final class SystemEntries {
+    private static final byte[] START = {};
+
+    final int firstSlot;
+    final int lastSlot;
+    private final ShardStore store;
+    private long version;
+    private long nowMillis;
+
+    public SystemEntries(ShardStore store, int firstSlot, int lastSlot) {
+        this.store = store;
+        this.firstSlot = firstSlot;
+        this.lastSlot = lastSlot;
+    }
+
+    /** Before each command. */
+    public void begin(long commandVersion, long logMillis) {
+        version = commandVersion;
+        nowMillis = logMillis;
+    }
+
+    public long version() {
+        return version;
+    }
+
+    public long now() {
+        return nowMillis;
+    }
+
+    /** Whether or not it has expired; null if there is none. */
+    <T> @Nullable T find(byte[] key, Function<ByteReader, T> fields) {
+        StoredValue entry = store.peek(KeySlot.of(key), key);
+        return entry == null ? null : decode(entry.value(), fields);
+    }
+
+    <T> T get(byte[] key, Function<ByteReader, T> fields) {
+        return Objects.requireNonNull(find(key, fields), "an indexed entry is missing");
+    }
+
+    /** Reads the value of a system entry, which begins with its format. */
+    public static <T> T decode(byte[] value, Function<ByteReader, T> fields) {
+        return ByteReader.decode("a system entry", value, in -> fields.apply(in.expectVersion(1)));
+    }
+
+    void put(byte[] key, Writable fields, long expiresAtMillis) {
+        write(key, new StoredValue(ByteWriter.encode(out -> out.putByte(1).put(fields)), version, expiresAtMillis));
+    }
+
+    private void write(byte[] key, StoredValue entry) {
+        int slot = KeySlot.of(key);
+        store.beginWrite(slot);
+        store.put(slot, key, entry.value(), entry.version(), entry.expiresAtMillis());
+        store.endWrite(slot);
+    }
+
+    void remove(byte[] key) {
+        int slot = KeySlot.of(key);
+        store.beginWrite(slot);
+        store.remove(slot, key);
+        store.endWrite(slot);
+    }
+
+    public int count() {
+        return store.index().systemKeys(firstSlot, lastSlot);
+    }
+
+    /** In the order of their slots. */
+    List<byte[]> keys(byte... kinds) {
+        List<byte[]> keys = new ArrayList<>();
+        for (byte kind : count() == 0 ? START : kinds) {
+            byte[] prefix = ReservedKeys.systemPrefix(kind);
+            for (int slot = firstSlot; slot <= lastSlot; slot++) {
+                for (byte[] key = store.index().next(slot, prefix, START);
+                        key != null;
+                        key = store.index().next(slot, prefix, key)) {
+                    keys.add(key);
+                }
+            }
+        }
+        return keys;
+    }
+
+    /** Removes the callers' entries. There is neither an intent nor history then. */
+    public void clearOthers() {
+        List<Piece.Entry> kept =
+                keys(ReservedKeys.FEED, ReservedKeys.QUEUE, ReservedKeys.COMMIT, ReservedKeys.ABORT).stream()
+                        .map(key -> new Piece.Entry(key, Objects.requireNonNull(store.peek(KeySlot.of(key), key))))
+                        .toList();
+        store.clear();
+        kept.forEach(entry -> write(entry.key(), entry.value()));
+    }
+}

@@ -1,0 +1,58 @@
+package io.elastickv.embedded.internal.system;
+
+import io.elastickv.embedded.internal.command.KeyChange;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.Timed;
+
+/** All that a shard keeps beside its callers' entries, and the way to change those so that it hears of it. */
+public final class SystemState {
+    private static final byte[] NO_VALUE = {};
+
+    public final SystemEntries entries;
+    public final Waiters waiters = new Waiters();
+    public final Removals removals = new Removals();
+    public final Feeds feeds;
+    public final Intents intents;
+    public final Decisions decisions;
+    public final Leases leases;
+    private final ShardStore store;
+
+    /** Reads what the store has in these slots, which may be none. */
+    public SystemState(ShardStore store, int firstSlot, int lastSlot) {
+        this.store = store;
+        this.entries = new SystemEntries(store, firstSlot, lastSlot);
+        this.feeds = new Feeds(entries, waiters);
+        this.intents = new Intents(entries);
+        this.decisions = new Decisions(entries);
+        this.leases = new Leases(entries, intents, waiters);
+    }
+
+    /** As {@link ShardStore#put}. */
+    public void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
+        if (hadExpired(store.put(slot, key, value, version, expiresAtMillis))) {
+            feeds.changed(slot, KeyChange.Kind.EXPIRE, key, NO_VALUE);
+        }
+        feeds.changed(slot, KeyChange.Kind.PUT, key, value);
+    }
+
+    /** As {@link ShardStore#remove}. */
+    public long remove(int slot, byte[] key) {
+        long old = store.remove(slot, key);
+        if (old != ShardStore.ABSENT) {
+            removals.removed(key, entries.version());
+            feeds.changed(slot, hadExpired(old) ? KeyChange.Kind.EXPIRE : KeyChange.Kind.DELETE, key, NO_VALUE);
+        }
+        return old;
+    }
+
+    private boolean hadExpired(long expiresAtMillis) {
+        return expiresAtMillis != ShardStore.ABSENT && Timed.isExpired(expiresAtMillis, entries.now());
+    }
+
+    /** Removes all of the callers' entries; locks stay. */
+    public void clear() {
+        feeds.restart();
+        removals.forget();
+        entries.clearOthers();
+    }
+}

@@ -1,0 +1,103 @@
+package io.elastickv.embedded.internal.transaction;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.command.SlotAnswer;
+import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.routing.ApiMapping;
+import io.elastickv.embedded.internal.routing.Store;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an attempt has read, all as of one moment. After each read it looks at the other keys again: if none has changed
+ * since it was read, all had these values in between. For one thread.
+ */
+final class ReadSet {
+    /** @param version of its slot, when it was read */
+    private record Read(@Nullable StoredValue value, long version, long unchangedSince) {
+        Precondition asCondition() {
+            return value == null
+                    ? Precondition.ABSENT
+                    : new Precondition.Unchanged(value.version(), value.expiresAtMillis());
+        }
+    }
+
+    private final Store store;
+    private final long deadlineNanos;
+    private final Map<Bytes, Read> reads = new LinkedHashMap<>();
+
+    ReadSet(Store store, long deadlineNanos) {
+        this.store = store;
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    /** Reads those that it has not; returns whether all are still of one moment. */
+    boolean read(Collection<Bytes> keys) {
+        List<Bytes> fresh =
+                keys.stream().filter(key -> !reads.containsKey(key)).distinct().toList();
+        if (fresh.isEmpty()) {
+            return true;
+        }
+        Map<Bytes, Read> all = new LinkedHashMap<>(reads);
+        all.putAll(observe(fresh, true));
+        boolean oneSlot = fresh.stream().map(KeySlot::of).distinct().count() == 1;
+        for (Map.Entry<Bytes, Read> again :
+                observe((oneSlot ? reads : all).keySet(), false).entrySet()) {
+            Read before = Objects.requireNonNull(all.get(again.getKey()));
+            if (again.getValue().unchangedSince > before.version
+                    || !again.getValue().asCondition().equals(before.asCondition())) {
+                return false;
+            }
+        }
+        reads.putAll(all);
+        return true;
+    }
+
+    private Map<Bytes, Read> observe(Collection<Bytes> keys, boolean withValues) {
+        List<SlotQuery.Observe> queries = new ArrayList<>();
+        keys.stream()
+                .map(UnsafeBytes::array)
+                .collect(Collectors.groupingBy(KeySlot::of))
+                .forEach((slot, ofSlot) -> queries.add(new SlotQuery.Observe(slot, ofSlot, withValues)));
+        Iterator<SlotAnswer.Observed> answers = store.until(deadlineNanos)
+                .await(
+                        false,
+                        here -> Futures.all(
+                                queries.stream().map(query -> here.direct().read(query, SlotAnswer.Observed.class))))
+                .iterator();
+        Map<Bytes, Read> seen = new HashMap<>();
+        for (SlotQuery.Observe query : queries) {
+            SlotAnswer.Observed answer = answers.next();
+            Iterator<byte[]> asked = query.keys().iterator();
+            answer.keys()
+                    .forEach(key -> seen.put(
+                            UnsafeBytes.wrap(asked.next()),
+                            new Read(key.value(), answer.version(), key.unchangedSince())));
+        }
+        return seen;
+    }
+
+    /** Of a key that was read. */
+    Optional<VersionedValue> value(Bytes key) {
+        return Optional.ofNullable(reads.get(key)).map(Read::value).map(ApiMapping::toApiValue);
+    }
+
+    void requireUnchanged(SlotBatches batches) {
+        reads.forEach((key, read) -> batches.require(UnsafeBytes.array(key), read.asCondition()));
+    }
+}

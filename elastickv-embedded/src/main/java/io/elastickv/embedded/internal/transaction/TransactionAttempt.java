@@ -1,0 +1,148 @@
+package io.elastickv.embedded.internal.transaction;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.Fence;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.map.StoreMap;
+import io.elastickv.embedded.internal.routing.ApiMapping;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import org.jspecify.annotations.Nullable;
+
+/** One run of a transaction's body: it reads from the cluster, and keeps its writes. */
+final class TransactionAttempt implements Transaction {
+    private final ReadSet reads;
+    private final Map<Bytes, Command.Step> writes = new LinkedHashMap<>();
+    private final Set<Fence> fences = new LinkedHashSet<>();
+    private final Set<StoreMap<?, ?>> maps = new HashSet<>();
+    private final Set<Bytes> keys = new HashSet<>();
+    private long bytes;
+    private boolean spoilt;
+    private boolean over;
+
+    TransactionAttempt(ReadSet reads) {
+        this.reads = reads;
+    }
+
+    /** Whether a read has met a conflict: then it does not count what the body made of that. */
+    boolean isSpoilt() {
+        return spoilt;
+    }
+
+    void end() {
+        over = true;
+    }
+
+    private byte[] use(Bytes key, int valueBytes) {
+        if (over) {
+            throw new IllegalStateException("the transaction is over: use it only inside its body");
+        }
+        bytes += valueBytes + (keys.add(key) ? key.length() : 0);
+        checkSize(keys.size(), bytes);
+        return ApiMapping.checkKey(key);
+    }
+
+    static void checkSize(int keys, long bytes) {
+        if (keys > MAX_KEYS || bytes > MAX_BYTES) {
+            throw ApiMapping.invalid(keys + " keys and " + bytes + " bytes: a transaction has at most " + MAX_KEYS
+                    + " and " + MAX_BYTES);
+        }
+    }
+
+    @Override
+    public Map<Bytes, Bytes> getAll(Collection<Bytes> asked) {
+        asked.forEach(key -> use(key, 0));
+        if (spoilt
+                || !reads.read(
+                        asked.stream().filter(key -> !writes.containsKey(key)).toList())) {
+            spoilt = true;
+            throw new CancellationException("what the transaction has read has changed; it is run again");
+        }
+        Map<Bytes, Bytes> values = new LinkedHashMap<>();
+        for (Bytes key : asked) {
+            if (writes.get(key) instanceof Command.Put put) {
+                values.put(key, UnsafeBytes.wrap(put.value()));
+            } else if (!writes.containsKey(key)) {
+                reads.value(key).ifPresent(found -> values.put(key, found.value()));
+            }
+        }
+        return values;
+    }
+
+    @Override
+    public <K, V> Optional<V> get(DistributedMap<K, V> map, K key) {
+        Bytes at = map.storeKey(key);
+        return get(at).map(value -> own(map).format().value(at, value));
+    }
+
+    @Override
+    public void put(Bytes key, Bytes value, Expiry expiry) {
+        ExpiryChange change = ApiMapping.toCommand(expiry);
+        Command.Step before = writes.get(key);
+        if (before != null && expiry instanceof Expiry.Keep) {
+            change = before instanceof Command.Put put ? put.expiry() : ExpiryChange.NEVER;
+        }
+        writes.put(
+                key,
+                new Command.Put(
+                        use(key, value.length()), UnsafeBytes.array(value), Precondition.ALWAYS, change, false));
+    }
+
+    @Override
+    public <K, V> void put(DistributedMap<K, V> map, K key, V value) {
+        StoreMap<K, V> own = own(map);
+        put(map.storeKey(key), own.format().encode(value), own.expiryOr(Expiry.never()));
+        maps.add(own);
+    }
+
+    private static <K, V> StoreMap<K, V> own(DistributedMap<K, V> map) {
+        if (map instanceof StoreMap<K, V> own) {
+            return own;
+        }
+        throw new IllegalArgumentException("map " + map.name() + " is not one that a node has made");
+    }
+
+    @Override
+    public void delete(Bytes key) {
+        writes.put(key, new Command.Delete(use(key, 0), Precondition.ALWAYS, false));
+    }
+
+    @Override
+    public void require(Fence fence) {
+        use(Bytes.utf8(fence.name()), 0);
+        fences.add(fence);
+    }
+
+    Set<Fence> fences() {
+        return fences;
+    }
+
+    /** Null if there is nothing to commit. */
+    @Nullable
+    SlotBatches toBatches() {
+        if (writes.isEmpty() && fences.isEmpty()) {
+            return null;
+        }
+        SlotBatches batches = new SlotBatches();
+        writes.values().forEach(batches::add);
+        reads.requireUnchanged(batches);
+        fences.forEach(batches::require);
+        return batches;
+    }
+
+    void committed() {
+        maps.forEach(StoreMap::written);
+    }
+}

@@ -1,0 +1,140 @@
+package io.elastickv.embedded.internal.watch;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.ChangePosition;
+import io.elastickv.embedded.internal.command.CursorRange;
+import io.elastickv.embedded.internal.command.KeySelector;
+import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
+import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.command.WatchCommand;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.routing.Store;
+import io.elastickv.embedded.internal.system.Feeds;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks shards for changes, for all watches of a node. Subscribers that are at the same place share one query.
+ * Thread-safe.
+ */
+public final class ChangePolls {
+    private static final Logger LOG = LoggerFactory.getLogger(ChangePolls.class);
+
+    static final long RETRY_NANOS = 100_000_000L;
+
+    /** Whatever the application has chosen for its calls: a poll waits for a second. */
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Told once, of news or that the cursor is too old; or that the node has ended. */
+    record Receiver(BooleanSupplier wanted, Consumer<Changes> answer, Consumer<Throwable> end) {}
+
+    private record Place(UUID watch, List<CursorRange> ranges) {}
+
+    private final Store store;
+    private final Supplier<String> clusterId;
+    private final Map<Place, List<Receiver>> polls = new HashMap<>();
+
+    public ChangePolls(Store store, Supplier<String> clusterId) {
+        this.store = store.withTimeout(POLL_TIMEOUT);
+        this.clusterId = clusterId;
+    }
+
+    Store store() {
+        return store;
+    }
+
+    /** Empty until the node is in its cluster. */
+    String clusterId() {
+        return clusterId.get();
+    }
+
+    /** The cursor behind the latest changes. */
+    CompletableFuture<Cursor> now(Store by, KeySelector keys) {
+        int first = keys.exact() ? KeySlot.of(keys.bytes()) : 0;
+        return heads(by, keys, first, keys.exact() ? first : KeySlot.COUNT - 1, new ArrayList<>());
+    }
+
+    private CompletableFuture<Cursor> heads(Store by, KeySelector keys, int first, int last, List<CursorRange> found) {
+        return ask(
+                        by,
+                        new SlotQuery.Changes(keys, List.of(new CursorRange(first, last, ChangePosition.NOW))),
+                        by.deadlineNanos())
+                .thenCompose(answer -> {
+                    answer.parts().forEach(part -> found.add(part.next()));
+                    int reached = found.get(found.size() - 1).last();
+                    return reached < last
+                            ? heads(by, keys, reached + 1, last, found)
+                            : CompletableFuture.completedFuture(
+                                    new Cursor(clusterId(), Feeds.idOf(keys).getMostSignificantBits(), found));
+                });
+    }
+
+    private static CompletableFuture<Changes> ask(Store by, SlotQuery.Changes query, long deadlineNanos) {
+        return by.until(deadlineNanos)
+                .read(query, Changes.class)
+                .thenCompose(answer -> answer.status() != Changes.Status.UNWATCHED
+                        ? CompletableFuture.completedFuture(answer)
+                        : by.until(deadlineNanos)
+                                .write(new WatchCommand(query.slot(), query.keys()))
+                                .thenCompose(done -> ask(by, query, deadlineNanos)));
+    }
+
+    void poll(UUID watch, SlotQuery.Changes query, Receiver receiver) {
+        Place place = new Place(watch, query.ranges());
+        boolean first;
+        synchronized (this) {
+            first = !polls.containsKey(place);
+            polls.computeIfAbsent(place, any -> new ArrayList<>()).add(receiver);
+        }
+        if (first) {
+            run(place, query);
+        }
+    }
+
+    private void run(Place place, SlotQuery.Changes query) {
+        if (!isWanted(place)) {
+            return;
+        }
+        Futures.consume(
+                ask(store, query, store.deadlineNanos()),
+                answer -> {
+                    if (answer.status() == Changes.Status.NOTHING_NEW) {
+                        run(place, query);
+                    } else {
+                        take(place).forEach(receiver -> receiver.answer.accept(answer));
+                    }
+                },
+                failure -> {
+                    LOG.debug("no changes of slot {} can be read now", query.slot(), failure);
+                    if (store.hasEnded()) {
+                        take(place).forEach(receiver -> receiver.end.accept(failure));
+                    } else {
+                        store.after(RETRY_NANOS, () -> run(place, query));
+                    }
+                });
+    }
+
+    private synchronized boolean isWanted(Place place) {
+        List<Receiver> receivers = take(place);
+        receivers.removeIf(receiver -> !receiver.wanted.getAsBoolean());
+        if (!receivers.isEmpty()) {
+            polls.put(place, receivers);
+        }
+        return !receivers.isEmpty();
+    }
+
+    private synchronized List<Receiver> take(Place place) {
+        return Objects.requireNonNull(polls.remove(place));
+    }
+}

@@ -1,0 +1,163 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.DistributedLatch;
+import io.elastickv.api.DistributedSemaphore;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Election;
+import io.elastickv.api.Fence;
+import io.elastickv.api.FencedLock;
+import io.elastickv.api.FencedReadWriteLock;
+import io.elastickv.api.Grant;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+final class CoordinationIT extends ServicesFixture {
+    @Test
+    void aLockIsReentrantExcludesOthersAndItsTokensGrow() {
+        List<Long> tokens = new CopyOnWriteArrayList<>();
+        AtomicInteger inside = new AtomicInteger();
+        onAllNodes(25, through -> {
+            FencedLock lock = through.coordination().lock("counter");
+            lock.lock();
+            try {
+                assertThat(inside.incrementAndGet()).isOne();
+                assertThat(through.coordination().lock("counter").tryLock()).isTrue();
+                lock.unlock();
+                assertThat(node.coordination().holder("counter")).contains(through.name());
+                tokens.add(lock.fence().token());
+                inside.decrementAndGet();
+            } finally {
+                lock.unlock();
+            }
+        });
+        assertThat(tokens).hasSize(100).isSorted().doesNotHaveDuplicates();
+        assertThatThrownBy(node.coordination().lock("counter")::unlock)
+                .isInstanceOf(IllegalMonitorStateException.class);
+    }
+
+    @Test
+    void nobodyOvertakesWhoWaits() throws Exception {
+        DistributedSemaphore permits = client.coordination().semaphore("pool", 3);
+        Grant two = permits.acquire(2);
+        assertThat(permits.tryAcquire(2, Duration.ofMillis(50))).isEmpty();
+        permits.tryAcquire(Duration.ZERO).orElseThrow().close();
+        CompletableFuture<Grant> three = inThread(() -> permits.acquire(3));
+        await().until(() -> {
+            Optional<Grant> one = permits.tryAcquire(Duration.ZERO);
+            one.ifPresent(Grant::close);
+            return one.isEmpty();
+        });
+        assertThatThrownBy(() -> node.coordination().semaphore("pool", 4).acquire())
+                .hasMessageContaining("another number of permits");
+        assertThat(three).isNotDone();
+        two.close();
+        three.get().close();
+    }
+
+    @Test
+    void readersShareAndAWriterDoesNot() {
+        FencedReadWriteLock here = node.coordination().readWriteLock("rw");
+        FencedReadWriteLock there = client.coordination().readWriteLock("rw");
+        assertThat(here.readLock().tryLock()).isTrue();
+        assertThat(there.writeLock().tryLock()).isFalse();
+        assertThat(there.readLock().tryLock()).isTrue();
+        assertThatThrownBy(here.writeLock()::lock).isInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    void aHolderThatIsCutOffLosesItsLockAndTheStoreRefusesItsFence() throws Exception {
+        Grant first = cluster.node(2)
+                .coordination()
+                .withLease(Duration.ofSeconds(2))
+                .mutex("{job}")
+                .acquire();
+        node.store().clear();
+        assertThat(node.store().size()).isZero();
+        assertThat(node.store().keys()).isEmpty();
+        assertThat(client.coordination().mutex("{job}").tryAcquire(Duration.ofMillis(2_500)))
+                .as("it is renewed")
+                .isEmpty();
+        cluster.isolate(2);
+        try (Grant second = node.coordination().mutex("{job}").acquire()) {
+            assertThat(first.isHeld()).isFalse();
+            assertThat(first.ended()).succeedsWithin(PATIENCE);
+            cluster.heal();
+            splitAndMergeAt(b("{job}"));
+            for (Bytes key : List.of(b("{job}state"), b("elsewhere"))) {
+                assertThat(client.store()
+                                .execute(Batch.builder()
+                                        .require(second.fence())
+                                        .put(key, b("new"))
+                                        .build())
+                                .applied())
+                        .isTrue();
+                assertThat(client.store()
+                                .execute(Batch.builder()
+                                        .require(first.fence())
+                                        .put(key, b("late"))
+                                        .build())
+                                .applied())
+                        .isFalse();
+                assertThatThrownBy(() -> client.store().transact(tx -> {
+                            tx.require(first.fence());
+                            tx.delete(key);
+                            return null;
+                        }))
+                        .hasMessageContaining("not held any more");
+                assertThat(node.store().get(key).orElseThrow().value()).isEqualTo(b("new"));
+            }
+        } finally {
+            cluster.heal();
+        }
+    }
+
+    @Test
+    void theNextIsElectedWhenTheLeadersNodeIsClosed() throws Exception {
+        BlockingQueue<String> events = new LinkedBlockingQueue<>();
+        ElastickvNode first = cluster.startClient("first");
+        first.coordination().withLease(Duration.ofHours(1)).elect("boss", new Election.Listener() {
+            @Override
+            public void elected(Fence fence) {
+                events.add("first");
+            }
+
+            @Override
+            public void deposed() {
+                events.add("deposed");
+            }
+        });
+        assertThat(events.take()).isEqualTo("first");
+        try (Election second = node.coordination().elect("boss", fence -> events.add("second"))) {
+            assertThat(second.leadership()).isEmpty();
+            first.close();
+            assertThat(List.of(events.take(), events.take())).containsExactly("deposed", "second");
+            assertThat(second.leadership()).isPresent();
+        }
+        assertThat(client.coordination().holder("boss")).isEmpty();
+    }
+
+    @Test
+    void aLatchOpensWhenAllHaveCountedDown() throws Exception {
+        DistributedLatch latch = client.coordination().latch("start", 4);
+        CompletableFuture<Boolean> opened = inThread(() -> latch.await(PATIENCE));
+        assertThat(latch.await(Duration.ofMillis(50))).isFalse();
+        onAllNodes(1, through -> through.coordination().latch("start", 4).countDown());
+        assertThat(opened.get()).isTrue();
+        assertThat(latch.countDown()).isZero();
+        latch.reset();
+        assertThat(latch.count()).isEqualTo(4);
+    }
+}

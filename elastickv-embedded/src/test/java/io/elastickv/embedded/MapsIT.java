@@ -1,0 +1,163 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.CodecException;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.Functions;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.NearCache;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+final class MapsIT extends ServicesFixture {
+    private static Map<String, Long> entries(int count) {
+        return IntStream.range(0, count).boxed().collect(Collectors.toMap(i -> "k" + i, i -> (long) i));
+    }
+
+    @Test
+    void aMapHasOnlyItsOwnEntriesWhereverTheyMove() {
+        DistributedMap<String, Long> map = numbers(client, "a");
+        DistributedMap<String, Long> other = numbers(node, "a:k1");
+        map.putAll(entries(5_000));
+        other.put("x", 1L);
+        splitAndMergeAt(map.storeKey("k7"));
+        assertThat(map.size()).isEqualTo(5_000);
+        assertThat(new HashMap<>(map.asMap())).isEqualTo(entries(5_000));
+        assertThat(map.entries("k499")).hasSize(11);
+        assertThat(node.store().get(b("ekv:map:a:k7")).orElseThrow().value()).isEqualTo(b("7"));
+        map.clear();
+        assertThat(map.entries()).isEmpty();
+        assertThat(other.async().size().join()).isEqualTo(1);
+    }
+
+    @Test
+    void theViewBehavesAsAMapOfTheJdk() {
+        ConcurrentMap<String, Long> view = numbers(node, "view").asMap();
+        ConcurrentMap<String, Long> model = new ConcurrentHashMap<>();
+        SplittableRandom random = new SplittableRandom(1);
+        for (int i = 0; i < 500; i++) {
+            String key = "k" + random.nextInt(4);
+            long value = random.nextInt(3);
+            List<Function<ConcurrentMap<String, Long>, Object>> calls = List.of(
+                    map -> map.put(key, value),
+                    map -> map.putIfAbsent(key, value),
+                    map -> map.remove(key),
+                    map -> map.remove(key, value),
+                    map -> map.replace(key, value),
+                    map -> map.replace(key, value, 2L),
+                    map -> map.merge(key, value, (a, b) -> a.equals(b) ? null : b),
+                    map -> map.compute(key, (same, old) -> old == null ? value : null),
+                    map -> map.computeIfPresent(key, (same, old) -> value),
+                    map -> map.values().removeIf(one -> one == value),
+                    map -> map.keySet().contains(key),
+                    HashMap::new);
+            Function<ConcurrentMap<String, Long>, Object> call = calls.get(random.nextInt(calls.size()));
+            assertThat(call.apply(view)).isEqualTo(call.apply(model));
+        }
+    }
+
+    @Test
+    void computationsAndFunctionsOnOneKeyEachCountOnce() {
+        Functions.KeyFunction add = (entry, argument) -> {
+            entry.set(b("" + (Long.parseLong(entry.value().orElse(b("0")).toUtf8()) + 1)));
+            return entry.value().orElseThrow();
+        };
+        cluster.running().forEach(member -> member.functions().register("add", add));
+        Set<Long> seen = ConcurrentHashMap.newKeySet();
+        onAllNodes(40, through -> {
+            DistributedMap<String, Long> map = numbers(through, "count");
+            seen.add(map.merge("k", 1L, Long::sum).orElseThrow());
+            seen.add(Long.valueOf(through.functions()
+                    .call("add", map.storeKey("k"), Bytes.empty())
+                    .toUtf8()));
+        });
+        assertThat(seen).hasSize(320);
+        assertThat(numbers(node, "count").get("k")).contains(320L);
+    }
+
+    @Test
+    void aFunctionRunsAtTheLeaderAndChangesNothingIfItThrows() {
+        cluster.running()
+                .forEach(member -> member.functions().register("where", (entry, argument) -> b(member.name())));
+        node.functions().register("fail", (entry, argument) -> {
+            entry.set(argument);
+            throw new IllegalStateException("no");
+        });
+        assertThat(client.functions().call("where", b("f"), b("")).toUtf8())
+                .isEqualTo(LocalCluster.nameOf(cluster.awaitLeaderOf(b("f"))));
+        assertThatThrownBy(() -> node.functions().call("fail", b("f"), b("x")))
+                .isInstanceOf(InvalidRequestException.class)
+                .hasMessageContaining("has thrown");
+        assertThatThrownBy(() -> client.functions().call("none", b("f"), b("x")))
+                .hasMessageContaining("no function none is registered");
+        assertThat(node.store().get(b("f"))).isEmpty();
+    }
+
+    @Test
+    void computeRunsOnTheCallersThreadAndKeepsTheExpiry() {
+        DistributedMap<String, Long> map = numbers(client, "expiring");
+        map.withExpiry(Expiry.after(Duration.ofHours(1))).put("k", 1L);
+        Thread caller = Thread.currentThread();
+        assertThat(map.compute("k", (key, old) -> Thread.currentThread() == caller ? 2L : null))
+                .contains(2L);
+        assertThat(map.getVersioned("k").orElseThrow().expiresAt()).isPresent();
+        assertThat(map.computeIfAbsent("k", key -> 3L)).isEqualTo(2);
+        map.expire("k", Expiry.after(Duration.ofMillis(1)));
+        await().until(() -> map.size() == 0);
+    }
+
+    @Test
+    void whatCannotBeReadIsNamedButNotShown() {
+        node.map("users", Codecs.utf8(), Codecs.utf8()).put("ann", "secret");
+        assertThatThrownBy(() -> numbers(node, "users").get("ann"))
+                .isInstanceOf(CodecException.class)
+                .hasMessageContainingAll("users", "ann", "Long")
+                .hasMessageNotContaining("secret")
+                .hasNoCause();
+    }
+
+    @Test
+    void aBoundedMapLosesItsOldestEntries() {
+        numbers(node, "bounded").putAll(entries(400));
+        DistributedMap<String, Long> map = numbers(node, "bounded").withMaxSize(100);
+        map.put("newest", 1L);
+        await().atMost(PATIENCE).until(() -> map.size() == 90);
+        assertThat(map.containsKey("newest")).isTrue();
+    }
+
+    @Test
+    void aNearCacheAnswersFromMemoryUntilTheEntryChanges() {
+        DistributedMap<String, String> elsewhere = node.map("near", Codecs.utf8(), Codecs.utf8());
+        elsewhere.put("k", "1");
+        try (NearCache<String, String> cache =
+                client.map("near", Codecs.utf8(), Codecs.utf8()).cached(1)) {
+            String first = cache.get("k").orElseThrow();
+            assertThat(cache.get("k")).containsSame(first);
+            assertThat(cache.get("other")).isEmpty();
+            assertThat(cache.get("k").orElseThrow()).as("after its eviction").isNotSameAs(first);
+            elsewhere.put("k", "2");
+            await().until(() -> cache.get("k").equals(Optional.of("2")));
+            cache.put("k", "3");
+            assertThat(cache.get("k")).contains("3");
+            node.store().clear();
+            await().until(() -> cache.get("k").isEmpty());
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.workloads.ElectionWorkload;
+import io.elastickv.embedded.workloads.LockWorkload;
+import io.elastickv.embedded.workloads.TransactionWorkload;
+import io.elastickv.embedded.workloads.WatchWorkload;
+import io.elastickv.embedded.workloads.Workload;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Locks, elections, watches and transactions, while five processes are partitioned, killed and paused, their shards
+ * split, merge and move, and the nodes that call are cut off in the middle of their work.
+ * {@code -Delastickv.chaos.seconds} and {@code .seed} are as for {@link PartitionIT}.
+ */
+@Tag("netns")
+final class ServicesChaosIT {
+    private static final int SIZE = 5;
+    private static final long EPOCH_NANOS = 15_000_000_000L;
+
+    @TempDir
+    Path directory;
+
+    private final long seed = Long.getLong("elastickv.chaos.seed", System.nanoTime());
+    private final Map<String, String> settings = new HashMap<>(Map.of("checkpointBytes", "200000"));
+    private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+    private volatile int cutOff = -1;
+
+    @Test
+    void allPromisesHoldForAMoment() throws Exception {
+        assertThat(violations(Duration.ofSeconds(4), 3)).isEmpty();
+    }
+
+    @Test
+    @Tag("soak")
+    void allPromisesHold() throws Exception {
+        settings.put("storage", "OFF_HEAP");
+        assertThat(violations(Duration.ofSeconds(Integer.getInteger("elastickv.chaos.seconds", 600)), SIZE))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @Tag("soak")
+    @CsvSource(
+            delimiter = '#',
+            value = {
+                "Leases # place.token() == token # place.token() >= token # was written twice",
+                "TicketQueue # taken += place # taken = place # two holders",
+                "History # tailMap(reached, false) # tailMap(ChangePosition.after(reached.version() + 1), false) # never seen",
+                "Intents # changes || lock.exclusive # changes && lock.exclusive # not serializable"
+            })
+    void aPlantedBugIsFound(String type, String right, String wrong, String finding) throws Exception {
+        String source =
+                Files.readString(Path.of("src/main/java/io/elastickv/embedded/internal/system", type + ".java"));
+        assertThat(source).containsOnlyOnce(right);
+        Path planted = Files.writeString(directory.resolve(type + ".java"), source.replace(right, wrong));
+        settings.put(
+                "patch", ProcessMember.compilePatch(List.of(planted), directory).toString());
+        assertThat(violations(Duration.ofSeconds(20), 3)).anyMatch(violation -> violation.contains(finding));
+    }
+
+    private <T extends AutoCloseable> T open(T resource) {
+        opened.push(resource);
+        return resource;
+    }
+
+    @AfterEach
+    void closeAll() throws Exception {
+        for (AutoCloseable resource : opened) {
+            resource.close();
+        }
+    }
+
+    private List<String> violations(Duration duration, int size) throws Exception {
+        System.out.println("seed " + seed);
+        NetworkNamespaces network = open(new NetworkNamespaces(size));
+        ProcessCluster cluster = open(new ProcessCluster(directory, "192m", settings, size, network));
+        List<ElastickvNode> callers = IntStream.range(0, 3)
+                .mapToObj(i -> open(Elastickv.builder()
+                        .name("caller" + i)
+                        .storageless()
+                        .address(network.addressOfClient(), 0)
+                        .seeds(cluster.seeds())
+                        .requestTimeout(Duration.ofSeconds(2))
+                        .faults((from, to) -> cutOff != i, System::currentTimeMillis)
+                        .start()))
+                .toList();
+        List<Workload> workloads = List.of(
+                open(new WatchWorkload(callers, seed)),
+                open(new LockWorkload(callers, seed)),
+                open(new ElectionWorkload(callers, seed)),
+                open(new TransactionWorkload(callers, seed)));
+        ScheduledExecutorService cutter = Executors.newSingleThreadScheduledExecutor();
+        opened.push(cutter::shutdownNow);
+        SplittableRandom random = new SplittableRandom(seed);
+        Future<?> cutting = cutter.scheduleWithFixedDelay(
+                () -> cutOff = random.nextInt(4 * callers.size()), 3, 3, TimeUnit.SECONDS);
+
+        PlacementNemesis placement = open(new PlacementNemesis(cluster.client().cluster(), seed));
+        NetworkNemesis nemesis = new NetworkNemesis(cluster, network, new ProcessHistories(cluster, seed, 0, 1), seed);
+        for (long endNanos = System.nanoTime() + duration.toNanos(); System.nanoTime() < endNanos; ) {
+            nemesis.run(Math.min(EPOCH_NANOS, endNanos - System.nanoTime()));
+            cluster.awaitServingAgain();
+        }
+        cutting.cancel(false);
+        cutter.submit(() -> cutOff = -1).get();
+        placement.close();
+        System.out.println(nemesis + "; " + placement);
+
+        List<String> violations = new ArrayList<>();
+        for (Workload workload : workloads) {
+            violations.addAll(workload.stopAndCheck());
+        }
+        for (int i = 0; i < size; i++) {
+            cluster.member(i)
+                    .output()
+                    .lines()
+                    .filter(line -> line.contains(" ERROR "))
+                    .limit(3)
+                    .forEach(violations::add);
+        }
+        return violations;
+    }
+}

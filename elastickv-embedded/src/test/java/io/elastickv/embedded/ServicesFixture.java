@@ -1,0 +1,85 @@
+package io.elastickv.embedded;
+
+import io.elastickv.api.Automation;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.KeySlot;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+
+/** A cluster of three and a storage-less node, which the tests of one class share. */
+@Timeout(120)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class ServicesFixture {
+    static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    LocalCluster cluster;
+    ElastickvNode node;
+    ElastickvNode client;
+
+    @BeforeAll
+    void startCluster() {
+        cluster = LocalCluster.builder()
+                .drivesPlacement()
+                .storage(StorageEngine.OFF_HEAP)
+                .requestTimeout(Duration.ofSeconds(20))
+                .startAndAwaitReady();
+        node = cluster.node(0);
+        client = cluster.startClient("client");
+        node.admin().setAutomation(Automation.REPAIRS, PATIENCE);
+    }
+
+    @AfterAll
+    void closeCluster() {
+        cluster.close();
+    }
+
+    static Bytes b(String text) {
+        return Bytes.utf8(text);
+    }
+
+    static DistributedMap<String, Long> numbers(ElastickvNode through, String name) {
+        return through.map(name, Codecs.utf8(), Codecs.int64());
+    }
+
+    /** Splits the key's slot off, and merges it back. */
+    void splitAndMergeAt(Bytes key) {
+        int shard = cluster.shardOf(key);
+        node.admin().splitShard(shard, KeySlot.of(key), PATIENCE);
+        node.admin().mergeShards(shard, PATIENCE);
+    }
+
+    /** Runs it so often through each node, all nodes at the same time. */
+    void onAllNodes(int times, Consumer<ElastickvNode> action) {
+        Stream.concat(cluster.running().stream(), Stream.of(client))
+                .map(through -> inThread(() -> {
+                    IntStream.range(0, times).forEach(i -> action.accept(through));
+                    return true;
+                }))
+                .toList()
+                .forEach(CompletableFuture::join);
+    }
+
+    static <T> CompletableFuture<T> inThread(Callable<T> call) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return call.call();
+                    } catch (Exception e) {
+                        throw new CompletionException(e);
+                    }
+                },
+                task -> new Thread(task).start());
+    }
+}

@@ -1,0 +1,151 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Grant;
+import io.elastickv.api.ImportMode;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.node.NodeInspection;
+import io.elastickv.embedded.internal.routing.SlotBatch;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class TransactionsIT extends ServicesFixture {
+    @Test
+    void transfersKeepTheSumInEverySnapshotAndScan() {
+        DistributedMap<String, Long> accounts = numbers(node, "accounts");
+        List<String> names = List.of("a", "b", "c", "d");
+        names.forEach(name -> accounts.put(name, 100L));
+        CompletableFuture<Boolean> transfers = inThread(() -> {
+            onAllNodes(40, through -> {
+                List<String> two = new ArrayList<>(names);
+                Collections.shuffle(two);
+                through.store().transact(tx -> {
+                    tx.put(accounts, two.get(0), tx.get(accounts, two.get(0)).orElseThrow() - 1);
+                    tx.put(accounts, two.get(1), tx.get(accounts, two.get(1)).orElseThrow() + 1);
+                    return null;
+                });
+            });
+            return true;
+        });
+        do {
+            assertThat(sum(client
+                            .store()
+                            .snapshot(names.stream().map(accounts::storeKey).toList())
+                            .values()
+                            .stream()
+                            .map(VersionedValue::value)))
+                    .isEqualTo(400);
+            List<Bytes> scanned = new ArrayList<>();
+            client.backups().scan(accounts.storeKey(""), PATIENCE, (key, value) -> scanned.add(value));
+            assertThat(sum(scanned.stream())).isEqualTo(400);
+        } while (!transfers.isDone());
+        transfers.join();
+    }
+
+    private static long sum(Stream<Bytes> values) {
+        return values.mapToLong(Codecs.int64()::decode).sum();
+    }
+
+    @Test
+    void aKeyThatCameAndWentBetweenTwoReadsIsNoticed() {
+        AtomicInteger runs = new AtomicInteger();
+        client.store().transact(tx -> {
+            assertThat(tx.get(b("ghost"))).isEmpty();
+            if (runs.incrementAndGet() == 1) {
+                node.store().put(b("ghost"), b(""));
+                node.store().delete(b("ghost"));
+            }
+            return tx.get(b("other"));
+        });
+        assertThat(runs.get()).isGreaterThan(1);
+    }
+
+    @Test
+    void aBodySeesItsWritesAndWhatItThrowsLeavesNothing() {
+        assertThatThrownBy(() -> node.store().transact(tx -> {
+                    tx.put(b("own"), b("1"));
+                    assertThat(tx.get(b("own"))).contains(b("1"));
+                    IntStream.range(0, Transaction.MAX_KEYS).forEach(i -> tx.delete(b("many" + i)));
+                    return null;
+                }))
+                .isInstanceOf(InvalidRequestException.class)
+                .hasMessageContaining("at most 1000");
+        assertThat(node.store().get(b("own"))).isEmpty();
+    }
+
+    @Test
+    void whatADeadClientLeftIsFinishedIfCommittedAndOtherwiseUndone(@TempDir Path directory) throws Exception {
+        TransactionId undecided = prepare(1, "undone");
+        TransactionId decided = prepare(2, "finished");
+        assertThat(commit(decided, "finished")).isInstanceOf(CommandResult.BatchDone.class);
+        Grant held = node.coordination().mutex("restored").acquire();
+        node.backups().exportTo(directory.resolve("backup"), PATIENCE);
+
+        assertThat(client.store().get(b("finished"))).isPresent();
+        await().atMost(PATIENCE)
+                .until(() ->
+                        ((CommandResult.Decided) send(new TransactionCommand.Resolve(undecided, false))).aborted());
+        assertThat(commit(undecided, "undone")).isInstanceOf(CommandResult.Decided.class);
+        assertThat(client.store().get(b("undone"))).isEmpty();
+
+        try (ElastickvNode restored = Elastickv.builder()
+                .name("restored")
+                .port(FreePorts.choose())
+                .storage(StorageEngine.HEAP)
+                .dataDirectory(directory.resolve("data"))
+                .start()) {
+            restored.backups().importFrom(directory.resolve("backup"), ImportMode.INTO_EMPTY, PATIENCE);
+            assertThat(restored.store().keys())
+                    .contains(b("primary"), b("finished"))
+                    .doesNotContain(b("undone"));
+            assertThat(restored.coordination()
+                            .mutex("restored")
+                            .acquire()
+                            .fence()
+                            .token())
+                    .isGreaterThan(held.fence().token());
+        }
+    }
+
+    private TransactionId prepare(long number, String key) {
+        TransactionId id = new TransactionId(0, number, KeySlot.of(b("primary")), System.currentTimeMillis() + 600_000);
+        assertThat(send(new TransactionCommand.Prepare(id, KeySlot.of(b(key)), put(key))))
+                .isEqualTo(new CommandResult.BatchDone(true, List.of()));
+        return id;
+    }
+
+    private CommandResult commit(TransactionId id, String prepared) {
+        return send(new TransactionCommand.Commit(id, List.of(KeySlot.of(b(prepared))), put("primary")));
+    }
+
+    private static Command.AtomicBatch put(String key) {
+        return SlotBatch.of(Batch.builder().put(b(key), b("value")).build()).command();
+    }
+
+    private CommandResult send(TransactionCommand command) {
+        return NodeInspection.send(node, command);
+    }
+}

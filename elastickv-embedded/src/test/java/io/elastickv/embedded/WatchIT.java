@@ -1,0 +1,154 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Change;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.api.Watch;
+import io.elastickv.api.WatchCursor;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+final class WatchIT extends ServicesFixture {
+    /** Asks for each event when the test does. */
+    private static final class Reader<K, V> implements Flow.Subscriber<Change<K, V>>, AutoCloseable {
+        final BlockingQueue<Change<K, V>> changes = new LinkedBlockingQueue<>();
+        final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
+        final CompletableFuture<Throwable> error = new CompletableFuture<>();
+
+        Reader(Watch<K, V> watch) {
+            watch.subscribe(this);
+        }
+
+        Change<K, V> next() throws InterruptedException {
+            assertThat(changes).as("more than was asked for").isEmpty();
+            subscription.join().request(1);
+            return Objects.requireNonNull(changes.poll(30, TimeUnit.SECONDS), error::toString);
+        }
+
+        @Override
+        public void onSubscribe(Flow.Subscription given) {
+            subscription.complete(given);
+        }
+
+        @Override
+        public void onNext(Change<K, V> change) {
+            changes.add(change);
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            error.complete(failure);
+        }
+
+        @Override
+        public void onComplete() {
+            error.complete(new AssertionError("completed"));
+        }
+
+        @Override
+        public void close() {
+            subscription.join().cancel();
+        }
+    }
+
+    @Test
+    void aKeysWritesDeletesAndExpiriesComeInOrder() throws Exception {
+        DistributedMap<String, Long> map = numbers(node, "kinds");
+        map.put("k", 0L);
+        try (var reader = new Reader<>(numbers(client, "kinds").watch("k"))) {
+            map.put("k2", 9L);
+            long version = map.put("k", 1L);
+            map.remove("k");
+            map.withExpiry(Expiry.after(Duration.ofMillis(20))).put("k", 2L);
+            assertThat(reader.next()).returns(1L, Change::value).returns(version, Change::version);
+            assertThat(reader.next().kind()).isEqualTo(Change.Kind.DELETE);
+            assertThat(reader.next().value()).isEqualTo(2);
+            assertThat(reader.next().kind()).isEqualTo(Change.Kind.EXPIRE);
+        }
+    }
+
+    @Test
+    void aCursorGoesOnBehindEachEventOverSplitsMergesAndRestarts() throws Exception {
+        Bytes key = b("p/{x}");
+        String cursor = node.watchPrefix(b("p/")).now().text();
+        node.store().execute(Batch.builder().put(key, b("0")).put(key, b("1")).build());
+        int shard = cluster.shardOf(key);
+        node.admin().splitShard(shard, KeySlot.of(key), PATIENCE);
+        node.store().put(key, b("2"));
+        node.admin().mergeShards(shard, PATIENCE);
+        node.store().put(key, b("3"));
+        cluster.stop(1);
+        cluster.wipe(1);
+        cluster.restart(1).awaitReady(PATIENCE);
+        for (int i = 0; i < 4; i++) {
+            try (var reader = new Reader<>(cluster.node(1).watchPrefix(b("p/")).from(WatchCursor.of(cursor)))) {
+                Change<Bytes, Bytes> change = reader.next();
+                assertThat(change.value()).isEqualTo(b("" + i));
+                cursor = change.cursor().text();
+            }
+        }
+    }
+
+    @Test
+    void whoHasFallenBehindIsToldAndGetsTheStateWhileAQuietWatchKeepsItsHistory() throws Exception {
+        Watch<Bytes, Bytes> busy = client.watchPrefix(b("{b}busy"));
+        Watch<Bytes, Bytes> quiet = client.watch(b("{b}quiet"));
+        WatchCursor old = busy.now();
+        WatchCursor ofQuiet = quiet.now();
+        node.store().put(b("{b}quiet"), b("kept"));
+        for (int i = 0; i < 17; i++) {
+            node.store().put(b("{b}busy"), Bytes.copyOf(new byte[1 << 20]));
+        }
+        node.store().put(b("{b}busy"), b("state"));
+        try (var reader = new Reader<>(busy.from(old));
+                var other = new Reader<>(quiet.from(ofQuiet))) {
+            assertThat(reader.next().kind()).isEqualTo(Change.Kind.RESET);
+            assertThat(reader.next().value()).isEqualTo(b("state"));
+            node.store().put(b("{b}busy"), b("change"));
+            assertThat(reader.next().kind()).isEqualTo(Change.Kind.SYNCED);
+            assertThat(reader.next().value()).isEqualTo(b("change"));
+            assertThat(other.next().value()).isEqualTo(b("kept"));
+        }
+    }
+
+    @Test
+    void aDamagedOrForeignCursorIsRefused() {
+        Watch<Bytes, Bytes> watch = node.watchPrefix(b("c"));
+        String text = watch.now().text();
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> node.watch(b("c")).from(WatchCursor.of(text)))
+                .withMessageContaining("other keys");
+        SplittableRandom random = new SplittableRandom(1);
+        for (int i = 0; i < 2_000; i++) {
+            char[] damaged = text.toCharArray();
+            damaged[random.nextInt(damaged.length)] ^= (char) random.nextInt(1, 32);
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> watch.from(WatchCursor.of(new String(damaged))))
+                    .withMessageContaining("damaged");
+        }
+    }
+
+    @Test
+    void aSubscriberHearsOfTheEndOfItsNode() {
+        ElastickvNode leaving = cluster.startClient("leaving");
+        try (var reader = new Reader<>(leaving.watchPrefix(b("none")))) {
+            leaving.close();
+            assertThat(reader.error).succeedsWithin(PATIENCE).isInstanceOf(UnavailableException.class);
+        }
+    }
+}

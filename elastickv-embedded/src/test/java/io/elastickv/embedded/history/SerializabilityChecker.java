@@ -1,0 +1,95 @@
+package io.elastickv.embedded.history;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks strict serializability as Elle does, by a cycle among dependencies. A transaction writes its own number, and
+ * only to keys that it has read; so the order of each key's versions is known.
+ */
+public final class SerializabilityChecker {
+    /** As the end of one whose outcome is unknown: it counts if another has read what it wrote. */
+    public static final long UNKNOWN = Long.MAX_VALUE;
+
+    /** @param reads for each key the number of the transaction that had written it; 0 for none */
+    public record Txn(long number, long beganNanos, long endedNanos, Map<String, Long> reads, Set<String> writes) {}
+
+    private final Map<Object, List<Object>> successors = new HashMap<>();
+    private final Map<Object, Integer> predecessors = new HashMap<>();
+
+    private SerializabilityChecker() {}
+
+    /** What is wrong; empty if nothing is. */
+    public static Optional<String> check(Collection<Txn> history) {
+        Map<Long, Txn> byNumber = history.stream().collect(Collectors.toMap(Txn::number, txn -> txn));
+        Set<Txn> committed =
+                history.stream().filter(txn -> txn.endedNanos != UNKNOWN).collect(Collectors.toSet());
+        SerializabilityChecker graph = new SerializabilityChecker();
+        Map<Map.Entry<String, Long>, Txn> overwriters = new HashMap<>();
+        for (Queue<Txn> open = new ArrayDeque<>(committed); !open.isEmpty(); ) {
+            Txn txn = open.remove();
+            for (Map.Entry<String, Long> read : txn.reads.entrySet()) {
+                Txn writer = byNumber.get(read.getValue());
+                if (read.getValue() != 0 && (writer == null || !writer.writes.contains(read.getKey()))) {
+                    return Optional.of("an aborted write was read by " + txn);
+                }
+                if (writer != null && committed.add(writer)) {
+                    open.add(writer);
+                }
+                if (txn.writes.contains(read.getKey()) && overwriters.put(read, txn) != null) {
+                    return Optional.of("a lost update of " + read);
+                }
+                graph.edge(writer, txn);
+            }
+        }
+        committed.forEach(txn -> txn.reads.entrySet().forEach(read -> graph.edge(txn, overwriters.get(read))));
+        graph.addRealTime(committed);
+        return graph.findCycle();
+    }
+
+    /** By way of a chain of moments, instead of an edge for each pair. */
+    private void addRealTime(Set<Txn> committed) {
+        TreeSet<Long> ends = committed.stream().map(Txn::endedNanos).collect(Collectors.toCollection(TreeSet::new));
+        ends.forEach(end -> edge(ends.lower(end), end));
+        for (Txn txn : committed) {
+            edge(txn, txn.endedNanos);
+            edge(ends.lower(txn.beganNanos), txn);
+        }
+    }
+
+    private void edge(@Nullable Object from, @Nullable Object to) {
+        if (from != null && to != null && !from.equals(to)) {
+            successors.computeIfAbsent(from, any -> new ArrayList<>()).add(to);
+            predecessors.merge(to, 1, Integer::sum);
+        }
+    }
+
+    /** What a topological sort leaves is in a cycle or behind one. */
+    private Optional<String> findCycle() {
+        Queue<Object> free = new ArrayDeque<>(successors.keySet());
+        free.removeIf(predecessors::containsKey);
+        while (!free.isEmpty()) {
+            for (Object next : successors.getOrDefault(free.remove(), List.of())) {
+                if (predecessors.compute(next, (same, count) -> count == 1 ? null : count - 1) == null) {
+                    free.add(next);
+                }
+            }
+        }
+        return predecessors.keySet().stream()
+                .filter(Txn.class::isInstance)
+                .map(Txn.class::cast)
+                .min(Comparator.comparingLong(Txn::endedNanos))
+                .map(txn -> "a cycle near " + txn);
+    }
+}
