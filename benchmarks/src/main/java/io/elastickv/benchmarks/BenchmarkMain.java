@@ -32,7 +32,7 @@ import picocli.CommandLine.TypeConversionException;
         usageHelpAutoWidth = true,
         subcommands = ElasticCommand.class,
         description = "Measures three nodes in this process: puts and gets by the number of outstanding operations, or "
-                + "what one of --fill, --restart, --rejoin, --checkpoint, --idle and --tls names.")
+                + "what one of --fill, --restart, --rejoin, --checkpoint, --idle, --tls and --services names.")
 public final class BenchmarkMain implements Callable<Integer> {
 
     private static final int MAX_OUTSTANDING = 65_536;
@@ -131,6 +131,11 @@ public final class BenchmarkMain implements Callable<Integer> {
     private boolean tls;
 
     @Option(
+            names = "--services",
+            description = "Instead: maps, locks, watches and transactions in turns with plain puts, as for --tls.")
+    private boolean services;
+
+    @Option(
             names = "--load",
             paramLabel = "N",
             defaultValue = "64",
@@ -220,12 +225,13 @@ public final class BenchmarkMain implements Callable<Integer> {
                     spec.commandLine(), "--checkpoint-bytes " + checkpointBytes + ": must be positive");
         }
         check("--rounds", rounds, 1, 1000);
-        if (IntStream.of(fill, restart, rejoin, checkpoint, idle ? 1 : 0, tls ? 1 : 0)
+        if (IntStream.of(fill, restart, rejoin, checkpoint, idle ? 1 : 0, tls ? 1 : 0, services ? 1 : 0)
                         .filter(count -> count > 0)
                         .count()
                 > 1) {
             throw new ParameterException(
-                    spec.commandLine(), "--fill, --restart, --rejoin, --checkpoint, --idle, --tls: choose one of them");
+                    spec.commandLine(),
+                    "--fill, --restart, --rejoin, --checkpoint, --idle, --tls, --services: choose one of them");
         }
         Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
         Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-benchmark-");
@@ -253,9 +259,12 @@ public final class BenchmarkMain implements Callable<Integer> {
             new IdleRun(Duration.ofSeconds(warmupSeconds), window, rounds).run(settings, directory);
             return 0;
         }
+        Turns turns = new Turns(Duration.ofSeconds(warmupSeconds), window, rounds);
+        if (services) {
+            return new ServicesRun(turns, keys, valueBytes, load).run(settings, directory);
+        }
         if (tls) {
-            return new TlsRun(new Turns(Duration.ofSeconds(warmupSeconds), window, rounds), keys, valueBytes, load)
-                    .run(settings, directory);
+            return new TlsRun(turns, keys, valueBytes, load).run(settings, directory);
         }
         if (fill > 0) {
             return new FillRun(fill, valueBytes).run(settings, directory);
