@@ -22,6 +22,8 @@ public interface DistributedSemaphore {
         return tryAcquire(1, wait);
     }
 
-    /** Waits at most so long; with zero it succeeds only if nobody else waits. */
+    /**
+     * Waits so long, and up to a second more if the cluster is slow; with zero it succeeds only if nobody else waits.
+     */
     Optional<Grant> tryAcquire(int permits, Duration wait) throws InterruptedException;
 }

@@ -8,6 +8,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.CodecException;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.Functions;
 import io.elastickv.api.InvalidRequestException;
@@ -21,6 +22,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -108,6 +111,24 @@ final class MapsIT extends ServicesFixture {
         assertThatThrownBy(() -> client.functions().call("none", b("f"), b("x")))
                 .hasMessageContaining("no function none is registered");
         assertThat(node.store().get(b("f"))).isEmpty();
+    }
+
+    @Test
+    void aFunctionMayBeCalledOnTheOnlyThreadForCallbacks() {
+        ExecutorService single = Executors.newSingleThreadExecutor();
+        try (ElastickvNode caller = Elastickv.builder()
+                .name("single")
+                .storageless()
+                .seeds(cluster.seeds())
+                .callbackExecutor(single)
+                .start()) {
+            caller.functions().register("echo", (entry, argument) -> argument);
+            assertThat(single.submit(() -> caller.functions().call("echo", b("k"), b("x"))))
+                    .succeedsWithin(PATIENCE)
+                    .isEqualTo(b("x"));
+        } finally {
+            single.shutdownNow();
+        }
     }
 
     @Test

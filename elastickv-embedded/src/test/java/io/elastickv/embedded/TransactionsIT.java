@@ -26,7 +26,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -81,6 +83,33 @@ final class TransactionsIT extends ServicesFixture {
             return tx.get(b("other"));
         });
         assertThat(runs.get()).isGreaterThan(1);
+    }
+
+    @Test
+    void aKeyThatAllTransactionsReadCanStillBeWrittenAndCleared() {
+        AtomicBoolean done = new AtomicBoolean();
+        AtomicLong committed = new AtomicLong();
+        List<CompletableFuture<Boolean>> readers = IntStream.range(0, 16)
+                .mapToObj(i -> inThread(() -> {
+                    while (!done.get()) {
+                        client.store().transact(tx -> {
+                            tx.put(b("copy" + i), tx.get(b("config")).orElse(b("")));
+                            return null;
+                        });
+                        committed.incrementAndGet();
+                    }
+                    return true;
+                }))
+                .toList();
+        try {
+            await().atMost(PATIENCE).until(() -> committed.get() > 100);
+            assertThat(node.store().put(b("config"), b("new"))).isPositive();
+            node.store().clear();
+            assertThat(node.store().get(b("config"))).isEmpty();
+        } finally {
+            done.set(true);
+            readers.forEach(CompletableFuture::join);
+        }
     }
 
     @Test

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.Watch;
+import io.elastickv.api.WatchCursor;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,6 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -85,6 +88,24 @@ final class UnavailabilityIT {
                     millis.get(millis.size() - 1),
                     millis);
             return Duration.ofMillis(median);
+        }
+    }
+
+    @Test
+    void aShardWithoutALeaderHoldsUpNoChangesOfAnother() {
+        try (LocalCluster sparse = LocalCluster.builder()
+                .nodes(2)
+                .shards(2)
+                .customize((i, member) -> member.replicationFactor(1))
+                .startAndAwaitReady()) {
+            Watch<Bytes, Bytes> watch = sparse.node(1).watchPrefix(Bytes.empty());
+            WatchCursor cursor = watch.now();
+            sparse.stop(0);
+            Bytes ofSecondShard = Bytes.utf8("{a}");
+            sparse.store(1).put(ofSecondShard, Bytes.empty());
+            CompletableFuture<Bytes> changed = new CompletableFuture<>();
+            watch.from(cursor).listen(change -> changed.complete(change.key()));
+            assertThat(changed).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(ofSecondShard);
         }
     }
 }

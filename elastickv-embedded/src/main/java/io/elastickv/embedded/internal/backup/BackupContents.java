@@ -74,24 +74,22 @@ final class BackupContents {
 
     /** A key that was changed during the export may be there twice, with the same value. */
     void forEach(Visitor visitor) {
-        Map<Bytes, Long> expiries = new HashMap<>();
+
         BackupInfo again = read(files, file, (key, value, expiresAtMillis) -> {
-            if (unfinished.containsKey(UnsafeBytes.wrap(key))) {
-                expiries.put(UnsafeBytes.wrap(key), expiresAtMillis);
-            } else if (!ReservedKeys.isSystem(key)) {
+            if (!unfinished.containsKey(UnsafeBytes.wrap(key)) && !ReservedKeys.isSystem(key)) {
                 visitor.entry(key, value, expiresAtMillis);
             }
         });
-        unfinished.forEach((key, write) -> finish(write, expiries.getOrDefault(key, 0L), visitor));
+        unfinished.values().forEach(write -> finish(write, visitor));
         if (!again.equals(info)) {
             throw new InvalidRequestException(
                     InvalidRequestException.Reason.DAMAGED, "file " + file + ": it changed while it was read");
         }
     }
 
-    private static void finish(Write write, long expiryBefore, Visitor visitor) {
+    private static void finish(Write write, Visitor visitor) {
         if (write.step instanceof Command.Put put) {
-            long expiresAtMillis = ExpiryChange.timeAfter(put.expiry(), expiryBefore, write.millis);
+            long expiresAtMillis = ExpiryChange.timeAfter(put.expiry(), 0, write.millis);
             if (expiresAtMillis != ExpiryChange.EXPIRED_ALREADY) {
                 visitor.entry(put.key(), put.value(), expiresAtMillis);
             }

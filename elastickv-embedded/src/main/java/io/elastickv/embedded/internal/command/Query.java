@@ -221,7 +221,7 @@ public sealed interface Query extends Encodable {
             case 9 -> new CountSlots(Fields.slot(in), Fields.slot(in));
             case 10 -> SlotQuery.Entries.read(in);
             case 11 -> SlotQuery.Changes.read(in);
-            case 12 -> new SlotQuery.Observe(Fields.slot(in), Fields.keys(in), in.getBoolean());
+            case 12 -> new SlotQuery.Observe(Fields.slot(in), Fields.keys(in), in.getBoolean(), in.getBoolean());
             case 13 -> new SlotQuery.Turn(Fields.slot(in), in.getBytes(LeaseCommand.MAX_NAME_BYTES), in.getLong());
             default -> throw new MalformedMessageException("query of type " + type);
         };

@@ -66,8 +66,11 @@ public sealed interface SlotQuery extends Query.OnSlot {
         }
     }
 
-    /** Reads keys of one slot for a transaction. Answered by {@link SlotAnswer.Observed}. */
-    record Observe(int slot, List<byte[]> keys, boolean withValues) implements SlotQuery {
+    /**
+     * Reads keys of one slot for a transaction; if it {@code yields}, after the writers that wait for them. Answered by
+     * {@link SlotAnswer.Observed}.
+     */
+    record Observe(int slot, List<byte[]> keys, boolean withValues, boolean yields) implements SlotQuery {
 
         @Override
         public int type() {
@@ -77,7 +80,7 @@ public sealed interface SlotQuery extends Query.OnSlot {
         @Override
         public void writeBody(ByteWriter out) {
             Fields.putKeys(out.putVarint(slot), keys);
-            out.putBoolean(withValues);
+            out.putBoolean(withValues).putBoolean(yields);
         }
     }
 

@@ -41,6 +41,7 @@ final class TicketLease implements Grant {
     private final long leaseNanos;
     private final AtomicLong validUntilNanos = new AtomicLong(System.nanoTime());
     private volatile long token;
+    private volatile Runnable cancelTick = () -> {};
 
     TicketLease(Store store, String name, Ticket ticket) {
         this.callers = store;
@@ -93,7 +94,7 @@ final class TicketLease implements Grant {
     }
 
     private void tickLater() {
-        store.after(token == 0 ? leaseNanos / 4 : Math.min(leaseNanos / 4, leftNanos()), this::tick);
+        cancelTick = store.after(token == 0 ? leaseNanos / 4 : Math.min(leaseNanos / 4, leftNanos()), this::tick);
     }
 
     private void tick() {
@@ -123,6 +124,7 @@ final class TicketLease implements Grant {
     }
 
     private boolean end() {
+        cancelTick.run();
         granted.complete(false);
         return over.complete(true);
     }

@@ -24,6 +24,9 @@ final class Tickets {
     /** The permits of a lock: a writer takes all, a reader one. */
     static final int LOCK_PERMITS = Integer.MAX_VALUE;
 
+    /** What a request is given at least, however short the wait. */
+    private static final long ROUND_NANOS = 500_000_000L;
+
     record Wanted(String name, int permits, int capacity, Duration lease) {}
 
     private final Store store;
@@ -60,13 +63,15 @@ final class Tickets {
                 if (hasEnded()) {
                     throw new UnavailableException("node " + node + " is closed, or has stopped serving");
                 }
-                check(lease.request(waitNanos > 0).get(), wanted);
+                long answerNanos =
+                        waitNanos > 0 ? Math.max(ROUND_NANOS, deadlineNanos - System.nanoTime()) : FOR_EVER_NANOS;
+                check(lease.request(waitNanos > 0).get(answerNanos, TimeUnit.NANOSECONDS), wanted);
                 granted = lease.granted.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
                 if (granted) {
                     return Optional.of(lease);
                 }
             } catch (TimeoutException e) {
-                lease.close();
+                leaveQueue(lease);
             } catch (ExecutionException e) {
                 throw new UnavailableException(wanted.name + " was not acquired: " + e.getMessage(), e);
             } finally {
@@ -76,6 +81,15 @@ final class Tickets {
             }
         } while (deadlineNanos - System.nanoTime() > 0);
         return Optional.empty();
+    }
+
+    /** Waits a moment, so that the caller's next request does not find this one before it. */
+    private static void leaveQueue(TicketLease lease) throws InterruptedException {
+        try {
+            lease.release().get(ROUND_NANOS, TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            // It leaves later, or with its lease.
+        }
     }
 
     private static void check(long answer, Wanted wanted) {

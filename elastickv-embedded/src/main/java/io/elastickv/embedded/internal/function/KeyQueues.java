@@ -35,6 +35,9 @@ final class KeyQueues {
     private static final Logger LOG = LoggerFactory.getLogger(KeyQueues.class);
     private static final int CALL_OVERHEAD_BYTES = 1024;
 
+    /** A round has the time of its oldest call: one with less than this would fail the others. */
+    private static final long LEAST_ROUND_NANOS = 20_000_000L;
+
     record Call(
             String name,
             Functions.KeyFunction function,
@@ -74,7 +77,7 @@ final class KeyQueues {
     private synchronized List<Call> take(Bytes key, List<Call> again) {
         List<Call> calls = new ArrayList<>(again);
         calls.addAll(Objects.requireNonNull(waiting.remove(key)));
-        long now = System.nanoTime();
+        long now = System.nanoTime() + LEAST_ROUND_NANOS;
         for (Call call : calls) {
             if (now - call.deadlineNanos >= 0) {
                 fail(

@@ -15,6 +15,7 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.ApiMapping;
+import io.elastickv.embedded.internal.routing.CallbackBatcher;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.Store;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -58,13 +60,17 @@ public final class NodeFunctions implements Functions {
     private final KeyQueues queues;
     private final Map<String, KeyFunction> functions = new ConcurrentHashMap<>();
 
-    /** Registers what it answers. */
-    public NodeFunctions(String self, Store store, Router router, NodeRpc rpc) {
+    /**
+     * Registers what it answers.
+     *
+     * @param threads runs the functions; not the application's, whose thread may be the one that waits
+     */
+    public NodeFunctions(String self, Store store, Router router, NodeRpc rpc, Executor threads) {
         this.self = self;
         this.store = store;
         this.router = router;
         this.rpc = rpc;
-        this.queues = new KeyQueues(store);
+        this.queues = new KeyQueues(store.completingOn(new CallbackBatcher(threads)::add));
         rpc.register(METHOD_CALL, (from, payload, responder) -> serve(payload, responder));
     }
 
@@ -81,7 +87,8 @@ public final class NodeFunctions implements Functions {
 
     @Override
     public CompletableFuture<Bytes> callAsync(String name, Bytes key, Bytes argument) {
-        return Futures.guarded(() -> start(store, name, key, argument));
+        return Futures.guarded(() -> start(store.direct(), name, key, argument))
+                .whenCompleteAsync((answer, failure) -> {}, store::callback);
     }
 
     private CompletableFuture<Bytes> start(Store by, String name, Bytes key, Bytes argument) {

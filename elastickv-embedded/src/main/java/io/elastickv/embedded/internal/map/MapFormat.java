@@ -52,6 +52,11 @@ public final class MapFormat<K, V> implements Decoder<K, V> {
         return decode(values, value, "the value of key", storeKey);
     }
 
+    @Override
+    public boolean wantsState() {
+        return true;
+    }
+
     private Bytes ownPart(Bytes storeKey, int mostBytes) {
         return Bytes.copyOf(
                 UnsafeBytes.array(storeKey), prefix.length, Math.min(mostBytes, storeKey.length() - prefix.length));

@@ -221,7 +221,9 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
     @Override
     public NearCache<K, V> cached(int maxEntries) {
         return new WatchedCache<>(
-                this, maxEntries, new KeyWatch<>(polls, store, UnsafeBytes.wrap(format.prefix), false, Decoder.RAW));
+                this,
+                maxEntries,
+                new KeyWatch<>(polls, store, UnsafeBytes.wrap(format.prefix), false, Decoder.INVALIDATIONS));
     }
 
     @Override

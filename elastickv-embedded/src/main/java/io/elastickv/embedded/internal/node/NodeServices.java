@@ -36,7 +36,11 @@ final class NodeServices {
         this.polls = new ChangePolls(store, clusterId);
         this.coordination = new NodeCoordination(self, store, polls);
         this.functions = new NodeFunctions(
-                self, store, context.router(), context.channel().rpc());
+                self,
+                store,
+                context.router(),
+                context.channel().rpc(),
+                context.threads().callbacks());
     }
 
     <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {

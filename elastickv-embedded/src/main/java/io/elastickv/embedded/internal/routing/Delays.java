@@ -24,15 +24,22 @@ final class Delays {
         });
         timer.setKeepAliveTime(10, TimeUnit.SECONDS);
         timer.allowCoreThreadTimeOut(true);
+        timer.setRemoveOnCancelPolicy(true);
     }
 
-    void after(long nanos, Runnable task) {
+    /** Returns what cancels it. */
+    Runnable after(long nanos, Runnable task) {
         Object key = new Object();
         waiting.put(key, task);
         try {
-            Future<?> unused = timer.schedule(() -> run(key), nanos, TimeUnit.NANOSECONDS);
+            Future<?> due = timer.schedule(() -> run(key), nanos, TimeUnit.NANOSECONDS);
+            return () -> {
+                waiting.remove(key);
+                due.cancel(false);
+            };
         } catch (RejectedExecutionException e) {
             run(key);
+            return () -> {};
         }
     }
 

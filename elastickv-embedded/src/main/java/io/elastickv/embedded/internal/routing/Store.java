@@ -5,6 +5,7 @@ import io.elastickv.api.Batch;
 import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
+import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
@@ -90,7 +91,23 @@ public final class Store {
 
     /** Completes its futures on event loops: for stages that are short and run none of the application's code. */
     public Store direct() {
-        return new Store(router, Runnable::run, timeoutNanos, acrossSlots, requests);
+        return completingOn(Runnable::run);
+    }
+
+    public Store completingOn(Executor executor) {
+        return new Store(router, executor, timeoutNanos, acrossSlots, requests);
+    }
+
+    /** Where the run of slots ends that has one owner with {@code slot}, as far as is known. */
+    public int lastSlotWith(int slot) {
+        RouteTable table = router.table();
+        return table == null
+                ? KeySlot.COUNT - 1
+                : table.runs().stream()
+                        .mapToInt(RouteTable.Run::last)
+                        .filter(last -> last >= slot)
+                        .min()
+                        .orElseThrow();
     }
 
     /** Blocks for what {@code call} begins with the store that it is given; see {@link CallerThread}. */
@@ -121,9 +138,12 @@ public final class Store {
                 ShardCalls.query(query.slot(), query, ReadConsistency.linearizable(), type, result -> result)));
     }
 
-    /** Runs {@code task} where futures complete, later; at once when the node {@link #hasEnded}. */
-    public void after(long nanos, Runnable task) {
-        router.delays().after(nanos, () -> callback(task));
+    /**
+     * Runs {@code task} where futures complete, later; at once when the node {@link #hasEnded}. Returns what cancels
+     * it.
+     */
+    public Runnable after(long nanos, Runnable task) {
+        return router.delays().after(nanos, () -> callback(task));
     }
 
     /** The pause after an attempt that others have spoilt; fails if there is no time for another one. */

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.shard;
 
+import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -12,6 +13,7 @@ import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Answers {@link SlotQuery}s: those for entries of a map on any thread, the others on the apply thread. */
@@ -42,6 +44,11 @@ final class SlotQueries {
     }
 
     private static QueryResult observe(AppliedState state, SlotQuery.Observe query, long version, long now) {
+        Optional<Blocker> waitedFor =
+                query.yields() ? state.system.intents.writers.of(query.keys(), now) : Optional.empty();
+        if (waitedFor.isPresent()) {
+            return new QueryResult.Blocked(waitedFor.get());
+        }
         QueryResult read = state.queries.execute(new Query.GetMany(query.keys()), now, true);
         if (!(read instanceof QueryResult.Values found)) {
             return read;

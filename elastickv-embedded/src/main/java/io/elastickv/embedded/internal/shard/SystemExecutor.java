@@ -5,10 +5,12 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.LeaseCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.WatchCommand;
 import io.elastickv.embedded.internal.system.Intent;
 import io.elastickv.embedded.internal.system.SystemState;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the commands of watches, locks and transactions, and lets the others pass unless a transaction is in their
@@ -30,13 +32,13 @@ final class SystemExecutor {
     }
 
     CommandResult execute(Command command) {
-        CommandResult result = command instanceof Command.OnSlot onSlot ? onSlot(onSlot) : onData(command);
+        CommandResult result = command instanceof Command.OnSlot onSlot ? onSlot(onSlot) : onData(command, null);
         system.feeds.endCommand();
         return result;
     }
 
-    private CommandResult onData(Command command) {
-        Blocker blocker = system.intents.blocker(command);
+    private CommandResult onData(Command command, @Nullable TransactionId own) {
+        Blocker blocker = system.intents.admit(command, own);
         return blocker == null ? run(command) : new CommandResult.Blocked(blocker);
     }
 
@@ -66,13 +68,13 @@ final class SystemExecutor {
     }
 
     private CommandResult prepare(TransactionCommand.Prepare prepare) {
-        Blocker blocker = system.intents.blocker(prepare.batch());
+        Blocker blocker = system.intents.admit(prepare.batch(), prepare.id());
         if (blocker != null) {
             return new CommandResult.Blocked(blocker);
         }
         CommandResult checked = run(new Command.AtomicBatch(prepare.batch().requirements(), List.of()));
         if (checked instanceof CommandResult.BatchDone done && done.applied()) {
-            system.intents.add(prepare);
+            system.prepare(prepare);
         }
         return checked;
     }
@@ -82,7 +84,7 @@ final class SystemExecutor {
         if (before.aborted()) {
             return before;
         }
-        CommandResult result = onData(commit.batch());
+        CommandResult result = onData(commit.batch(), commit.id());
         if (result instanceof CommandResult.BatchDone done && done.applied()) {
             system.decisions.commit(commit.id(), commit.preparedSlots());
         }

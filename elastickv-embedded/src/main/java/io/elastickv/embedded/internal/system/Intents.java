@@ -8,12 +8,14 @@ import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class Intents {
     private record KeyLock(Intent intent, boolean exclusive) {}
 
+    public final WaitingWriters writers = new WaitingWriters();
     private final SystemEntries entries;
     private final TreeMap<ByteKey, Intent> intents = new TreeMap<>();
 
@@ -52,7 +55,7 @@ public final class Intents {
         return keys;
     }
 
-    public void add(TransactionCommand.Prepare prepare) {
+    void add(TransactionCommand.Prepare prepare) {
         byte[] key = keyOf(prepare.id(), prepare.slot());
         Intent intent = new Intent(prepare, entries.now());
         entries.put(key, intent, 0);
@@ -105,24 +108,59 @@ public final class Intents {
                 : oldest(keys.stream().flatMap(key -> Stream.ofNullable(blocker(key, changes, nowMillis))));
     }
 
-    /** What keeps a command on the callers' keys from being applied now. */
-    public @Nullable Blocker blocker(Command command) {
+    /**
+     * What keeps a command on the callers' keys from being applied now; null if nothing does.
+     *
+     * @param own the transaction that it is part of
+     */
+    public @Nullable Blocker admit(Command command, @Nullable TransactionId own) {
         long now = entries.now();
-        if (intents.isEmpty()) {
+        if (writers.isEmpty(now) && intents.isEmpty()) {
             return null;
-        } else if (command instanceof Command.Step step) {
-            return blocker(step.key(), true, now);
-        } else if (command instanceof Command.Increment increment) {
-            return blocker(increment.key(), true, now);
-        } else if (command instanceof Command.PutAll all) {
-            return blocker(all.keys(), true, now);
-        } else if (command instanceof Command.DeleteAll all) {
-            return blocker(all.keys(), true, now);
-        } else if (command instanceof Command.AtomicBatch batch) {
-            return oldest(footprint(batch).entrySet().stream()
-                    .flatMap(key -> Stream.ofNullable(blocker(key.getKey().bytes, key.getValue(), now))));
         }
-        return command instanceof Command.Clear || command instanceof Command.ClearAround ? oldest(all(now)) : null;
+        boolean clears = command instanceof Command.Clear || command instanceof Command.ClearAround;
+        Map<ByteKey, Boolean> keys = clears ? Map.of(WaitingWriters.ALL_KEYS, true) : footprintOfAny(command);
+        Blocker blocker = oldest(
+                clears
+                        ? all(now)
+                        : keys.entrySet().stream()
+                                .flatMap(key -> Stream.ofNullable(blocker(key.getKey().bytes, key.getValue(), now))));
+        if (blocker == null || own == null || own.compareTo(blocker.transaction()) < 0) {
+            keys.forEach((key, changes) -> {
+                if (changes) {
+                    writers.note(key, blocker, now);
+                }
+            });
+        }
+        return blocker;
+    }
+
+    private static Map<ByteKey, Boolean> footprintOfAny(Command command) {
+        if (command instanceof Command.AtomicBatch batch) {
+            return footprint(batch);
+        }
+        List<byte[]> changed = List.of();
+        if (command instanceof Command.Step step) {
+            changed = List.of(step.key());
+        } else if (command instanceof Command.Increment increment) {
+            changed = List.of(increment.key());
+        } else if (command instanceof Command.PutAll all) {
+            changed = all.keys();
+        } else if (command instanceof Command.DeleteAll all) {
+            changed = all.keys();
+        }
+        return changed.stream().collect(Collectors.toMap(ByteKey::new, key -> true, Boolean::logicalOr));
+    }
+
+    /** A transaction that has checked one of these tokens of a lock. */
+    @Nullable
+    Blocker fencedBy(byte[] queueKey, Collection<Long> tokens) {
+        return oldest(locks.getOrDefault(new ByteKey(queueKey), List.of()).stream()
+                .map(KeyLock::intent)
+                .filter(intent -> intent.prepared().batch().requirements().stream()
+                        .anyMatch(required -> required.condition() instanceof Precondition.Held held
+                                && tokens.contains(held.token())))
+                .map(intent -> intent.asBlocker(entries.now())));
     }
 
     public Stream<Blocker> all(long nowMillis) {

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import java.util.Map;
 import java.util.Set;
 
 /** The locks and semaphores of a shard, each a {@link TicketQueue} in one entry (ADR 0032). */
@@ -39,11 +40,12 @@ public final class Leases {
         byte[] key = keyOf(command.name());
         long now = entries.now();
         TicketQueue queue = load(key);
-        Set<Long> before = queue.holders();
+        Map<Long, Long> removed = queue.holders();
         long token = queue.apply(command.action(), command.ticket(), now);
-        Set<Long> after = queue.holders();
+        Set<Long> after = queue.holders().keySet();
+        removed.keySet().removeAll(after);
         // A transaction that has checked a fence keeps its holder in place until it is decided.
-        Blocker blocker = after.containsAll(before) ? null : intents.blocker(key, true, now);
+        Blocker blocker = intents.fencedBy(key, removed.values());
         if (blocker != null) {
             return new CommandResult.Blocked(blocker);
         }

@@ -1,8 +1,13 @@
 package io.elastickv.embedded.internal.system;
 
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.KeyChange;
+import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.Timed;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import java.util.List;
 
 /** All that a shard keeps beside its callers' entries, and the way to change those so that it hears of it. */
 public final class SystemState {
@@ -43,6 +48,25 @@ public final class SystemState {
             feeds.changed(slot, hadExpired(old) ? KeyChange.Kind.EXPIRE : KeyChange.Kind.DELETE, key, NO_VALUE);
         }
         return old;
+    }
+
+    /** An expiry that is to be kept is written into the intent: the key may have expired by the time it is finished. */
+    public void prepare(TransactionCommand.Prepare prepare) {
+        List<Command.Step> steps = prepare.batch().steps().stream()
+                .map(step -> step instanceof Command.Put put ? withKnownExpiry(prepare.slot(), put) : step)
+                .toList();
+        intents.add(new TransactionCommand.Prepare(
+                prepare.id(),
+                prepare.slot(),
+                new Command.AtomicBatch(prepare.batch().requirements(), steps)));
+    }
+
+    private Command.Step withKnownExpiry(int slot, Command.Put put) {
+        EntryInfo present = put.expiry() instanceof ExpiryChange.Keep ? store.peekInfo(slot, put.key()) : null;
+        return present == null || present.expiresAtMillis() <= entries.now()
+                ? put
+                : new Command.Put(
+                        put.key(), put.value(), put.condition(), new ExpiryChange.At(present.expiresAtMillis()), false);
     }
 
     private boolean hadExpired(long expiresAtMillis) {

@@ -6,10 +6,10 @@ import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.command.LeaseCommand;
 import io.elastickv.embedded.internal.command.Ticket;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /** The holders of a lock or semaphore, and behind them those who wait. */
 final class TicketQueue implements Writable {
@@ -82,11 +82,13 @@ final class TicketQueue implements Writable {
         return places.stream().filter(place -> place.ticket.id() == ticket).findFirst();
     }
 
-    Set<Long> holders() {
-        return places.stream()
+    /** The tokens by ticket. */
+    Map<Long, Long> holders() {
+        Map<Long, Long> tokens = new HashMap<>();
+        places.stream()
                 .filter(place -> place.token != Ticket.WAITING)
-                .map(place -> place.ticket.id())
-                .collect(Collectors.toSet());
+                .forEach(place -> tokens.put(place.ticket.id(), place.token));
+        return tokens;
     }
 
     /** From when on the entry is not needed: also the next token is larger without it. */

@@ -39,9 +39,12 @@ final class ReadSet {
 
     private final Store store;
     private final long deadlineNanos;
+    private final boolean locked;
     private final Map<Bytes, Read> reads = new LinkedHashMap<>();
 
-    ReadSet(Store store, long deadlineNanos) {
+    /** @param locked whether it has locked its keys, so that writers wait for it and it must not wait for them */
+    ReadSet(Store store, long deadlineNanos, boolean locked) {
+        this.locked = locked;
         this.store = store;
         this.deadlineNanos = deadlineNanos;
     }
@@ -73,7 +76,8 @@ final class ReadSet {
         keys.stream()
                 .map(UnsafeBytes::array)
                 .collect(Collectors.groupingBy(KeySlot::of))
-                .forEach((slot, ofSlot) -> queries.add(new SlotQuery.Observe(slot, ofSlot, withValues)));
+                .forEach((slot, ofSlot) ->
+                        queries.add(new SlotQuery.Observe(slot, ofSlot, withValues, withValues && !locked)));
         Iterator<SlotAnswer.Observed> answers = store.until(deadlineNanos)
                 .await(
                         false,

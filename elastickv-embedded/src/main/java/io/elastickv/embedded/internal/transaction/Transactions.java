@@ -56,7 +56,7 @@ public final class Transactions implements Store.AcrossSlots {
         long deadlineNanos = store.deadlineNanos();
         long beganMillis = wallMillis.getAsLong();
         for (int number = 0; ; number++) {
-            TransactionAttempt attempt = new TransactionAttempt(new ReadSet(store, deadlineNanos));
+            TransactionAttempt attempt = new TransactionAttempt(new ReadSet(store, deadlineNanos, false));
             try {
                 T result = body.apply(attempt);
                 if (!attempt.isSpoilt() && commits(store, attempt, beganMillis, deadlineNanos)) {
@@ -153,7 +153,7 @@ public final class Transactions implements Store.AcrossSlots {
         long deadlineNanos = store.deadlineNanos();
         long beganMillis = wallMillis.getAsLong();
         for (int attempt = 0; ; attempt++) {
-            ReadSet reads = new ReadSet(store, deadlineNanos);
+            ReadSet reads = new ReadSet(store, deadlineNanos, attempt >= OPTIMISTIC_ATTEMPTS);
             if (attempt < OPTIMISTIC_ATTEMPTS
                     ? reads.read(keys)
                     : whileLocked(

@@ -67,7 +67,7 @@ final class ChangeStream<K, V> {
             reset();
         } else {
             newRound();
-            poll(ranges.get(0).first(), ranges.get(ranges.size() - 1).last());
+            pollEachShard(ranges.get(0).first(), ranges.get(ranges.size() - 1).last());
         }
     }
 
@@ -80,6 +80,14 @@ final class ChangeStream<K, V> {
         round = new Object();
         roundNanos = System.nanoTime();
         delivery.dropBacklog();
+    }
+
+    /** At once: one that does not answer must not hold up the others. */
+    private void pollEachShard(int first, int last) {
+        for (int slot = first, end; slot <= last; slot = end + 1) {
+            end = Math.min(last, polls.store().lastSlotWith(slot));
+            poll(slot, end);
+        }
     }
 
     private void poll(int first, int last) {
@@ -111,7 +119,7 @@ final class ChangeStream<K, V> {
         }
         int reached = answer.parts().get(answer.parts().size() - 1).next().last();
         if (reached < last) {
-            poll(reached + 1, last);
+            pollEachShard(reached + 1, last);
         }
         for (Changes.Part part : answer.parts()) {
             delivery.add(part.changes(), change -> event(change, part.next()), () -> {
@@ -148,7 +156,9 @@ final class ChangeStream<K, V> {
         cursor = new Cursor("", cursor.watch(), List.of());
         mark(
                 Change.Kind.RESET,
-                () -> insist(() -> polls.now(polls.store(), keys), start -> sendState(EntryPage.of(keys), start)));
+                () -> insist(
+                        () -> polls.now(polls.store(), keys),
+                        start -> sendState(decoder.wantsState() ? EntryPage.of(keys) : null, start)));
     }
 
     /** What was written after {@code start} is left out: it follows as a change, in its order. */

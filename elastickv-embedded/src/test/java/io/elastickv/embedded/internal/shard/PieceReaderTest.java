@@ -76,12 +76,12 @@ class PieceReaderTest {
     }
 
     @Test
-    void whatIsExpiredIsNotRead() {
+    void whatIsExpiredMovesAlongSoThatWatchesHearOfIt() {
         fill(2, 10);
         store.put(KeySlot.of("x".getBytes(US_ASCII)), "x".getBytes(US_ASCII), new byte[1], 1, 5);
         store.advanceTime(5);
         List<Piece.Entry> read = PieceReader.read(store, 0, KeySlot.COUNT - 1);
-        assertThat(read).hasSize(2);
+        assertThat(read).hasSize(3);
         assertThat(read.stream().map(Piece.Entry::value).map(StoredValue::version))
                 .containsOnly(1L);
     }
