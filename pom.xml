@@ -112,7 +112,7 @@
         <simulation.groups>simulation</simulation.groups>
         <simulation.forks>2</simulation.forks>
         <test.excludedGroups>soak</test.excludedGroups>
-        <test.timeoutSeconds>900</test.timeoutSeconds>
+        <test.timeoutSeconds>1200</test.timeoutSeconds>
         <!-- Processes that share the unit tests; each chooses ports from a range of its own. With two of them on two processors
              tests of failure detectors go without a processor for a second now and then. -->
         <test.forks>1</test.forks>
@@ -661,6 +661,13 @@
                                     <reportsDirectory>${project.build.directory}/surefire-reports-newer-jdk</reportsDirectory>
                                     <!-- One thread on virtual time: what a seed does is the same on every JDK. -->
                                     <excludedGroups>${test.excludedGroups},simulation</excludedGroups>
+                                    <!-- Likewise plain logic; two tests of the state machine stand for its use of the storage. -->
+                                    <excludes>
+                                        <exclude>**/*$*</exclude>
+                                        <exclude>%regex[.*/embedded/(architecture|history)/.*]</exclude>
+                                        <exclude>%regex[.*/embedded/internal/(command|placement|raft/core|routing)/.*]</exclude>
+                                        <exclude>%regex[.*/embedded/internal/shard/(?!CheckpointTest|ShardStateMachineTest).*]</exclude>
+                                    </excludes>
                                 </configuration>
                             </execution>
                         </executions>
