@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.shard;
 
-import io.elastickv.embedded.internal.command.Command.AbsorbPart;
-import io.elastickv.embedded.internal.command.Command.AbsorbSlots;
+import io.elastickv.embedded.internal.command.OwnershipCommand.AbsorbPart;
+import io.elastickv.embedded.internal.command.OwnershipCommand.AbsorbSlots;
 import io.elastickv.embedded.internal.command.Piece;
 import java.util.ArrayList;
 import java.util.List;

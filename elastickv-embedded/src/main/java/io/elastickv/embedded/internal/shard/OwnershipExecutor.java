@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.storage.ShardStore;
@@ -59,28 +60,28 @@ final class OwnershipExecutor {
      */
     @Nullable
     CommandResult execute(AppliedState present, long index, long now, Command command) {
-        if (command instanceof Command.SplitShard split) {
+        if (command instanceof OwnershipCommand.SplitShard split) {
             return split(present, index, split);
         }
-        if (command instanceof Command.GiveSlots give) {
+        if (command instanceof OwnershipCommand.GiveSlots give) {
             return give(present, index, give);
         }
-        if (command instanceof Command.AbsorbSlots absorb) {
+        if (command instanceof OwnershipCommand.AbsorbSlots absorb) {
             return absorb(present, index, now, absorb);
         }
-        if (command instanceof Command.AbsorbPart part) {
+        if (command instanceof OwnershipCommand.AbsorbPart part) {
             return absorb(present, index, now, part);
         }
-        if (command instanceof Command.DropSlots drop) {
+        if (command instanceof OwnershipCommand.DropSlots drop) {
             return drop(present, drop);
         }
-        if (command instanceof Command.RaiseEpoch raise) {
+        if (command instanceof OwnershipCommand.RaiseEpoch raise) {
             return raiseEpoch(present, raise);
         }
         return null;
     }
 
-    private CommandResult split(AppliedState present, long index, Command.SplitShard split) {
+    private CommandResult split(AppliedState present, long index, OwnershipCommand.SplitShard split) {
         SlotRanges owned = present.owned;
         int slot = split.firstSlot();
         if (split.expectedEpoch() != present.epoch
@@ -105,7 +106,7 @@ final class OwnershipExecutor {
         return new CommandResult.ShardSplit(index);
     }
 
-    private CommandResult give(AppliedState present, long index, Command.GiveSlots give) {
+    private CommandResult give(AppliedState present, long index, OwnershipCommand.GiveSlots give) {
         SlotRanges owned = present.owned;
         GivenPiece before = present.given;
         GivenSlots slots =
@@ -142,7 +143,7 @@ final class OwnershipExecutor {
     }
 
     /** What to answer instead of taking slots in; null if they are to be taken in. */
-    private static @Nullable CommandResult whyNot(AppliedState present, Command.AbsorbSlots absorb) {
+    private static @Nullable CommandResult whyNot(AppliedState present, OwnershipCommand.AbsorbSlots absorb) {
         SlotRanges owned = present.owned;
         if (present.epoch >= absorb.epoch() && owned.contains(absorb.first()) && owned.contains(absorb.last())) {
             return DONE;
@@ -156,7 +157,7 @@ final class OwnershipExecutor {
         return null;
     }
 
-    private CommandResult absorb(AppliedState present, long index, long now, Command.AbsorbPart part) {
+    private CommandResult absorb(AppliedState present, long index, long now, OwnershipCommand.AbsorbPart part) {
         CommandResult answer = whyNot(present, part.slots());
         if (answer != null) {
             return answer;
@@ -172,7 +173,7 @@ final class OwnershipExecutor {
         return DONE;
     }
 
-    private CommandResult absorb(AppliedState present, long index, long now, Command.AbsorbSlots absorb) {
+    private CommandResult absorb(AppliedState present, long index, long now, OwnershipCommand.AbsorbSlots absorb) {
         CommandResult answer = whyNot(present, absorb);
         if (answer != null) {
             return answer;
@@ -205,7 +206,7 @@ final class OwnershipExecutor {
         return DONE;
     }
 
-    private CommandResult raiseEpoch(AppliedState present, Command.RaiseEpoch raise) {
+    private CommandResult raiseEpoch(AppliedState present, OwnershipCommand.RaiseEpoch raise) {
         if (raise.expectedEpoch() != present.epoch) {
             return new CommandResult.WrongShard(present.epoch);
         }
@@ -221,7 +222,7 @@ final class OwnershipExecutor {
         return DONE;
     }
 
-    private CommandResult drop(AppliedState present, Command.DropSlots drop) {
+    private CommandResult drop(AppliedState present, OwnershipCommand.DropSlots drop) {
         GivenPiece given = present.given;
         if (given == null) {
             return DONE;

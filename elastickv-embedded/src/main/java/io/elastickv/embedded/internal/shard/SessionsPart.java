@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
-import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.ResultCodec;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointInput;
@@ -119,7 +119,7 @@ final class SessionsPart implements CheckpointSource.Part {
         arriving = ArrivingPiece.NOTHING;
     }
 
-    private void begin(List<Command.AbsorbPart> parts, CheckpointOutput out) throws IOException {
+    private void begin(List<OwnershipCommand.AbsorbPart> parts, CheckpointOutput out) throws IOException {
         if (version == 1) {
             return;
         }
@@ -133,7 +133,7 @@ final class SessionsPart implements CheckpointSource.Part {
             out.putVarint(set.maxHeapBytes());
         }
         out.putVarint(parts.size());
-        for (Command.AbsorbPart part : parts) {
+        for (OwnershipCommand.AbsorbPart part : parts) {
             byte[] encoded = CommandCodec.encode(Envelope.of(part));
             out.putVarint(encoded.length);
             out.putBytes(encoded, 0, encoded.length);
@@ -141,10 +141,10 @@ final class SessionsPart implements CheckpointSource.Part {
     }
 
     private static ArrivingPiece readArriving(CheckpointInput in) throws IOException {
-        List<Command.AbsorbPart> parts = new ArrayList<>();
+        List<OwnershipCommand.AbsorbPart> parts = new ArrayList<>();
         for (long count = in.getVarint(); count > 0; count--) {
             byte[] encoded = in.getBytes(in.getLength(CommandLimits.MAX_COMMAND_BYTES));
-            if (!(decode(in, CommandCodec::decode, encoded).command() instanceof Command.AbsorbPart part)) {
+            if (!(decode(in, CommandCodec::decode, encoded).command() instanceof OwnershipCommand.AbsorbPart part)) {
                 throw in.damaged("another command than a part of slots");
             }
             parts.add(part);

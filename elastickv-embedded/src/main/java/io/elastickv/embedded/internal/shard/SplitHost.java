@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.shard;
 
-import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 
 /**
  * Makes a replica of what a split took from a shard. What it has to do, in which order, and what becomes of a crash in
@@ -34,7 +34,7 @@ public interface SplitHost {
      * @param split what the log says: the new shard's id, epoch and members
      * @param child has the right part
      */
-    void split(ShardStateMachine parent, Command.SplitShard split, ShardStateMachine child);
+    void split(ShardStateMachine parent, OwnershipCommand.SplitShard split, ShardStateMachine child);
 
     /**
      * The shard gave slots away, or took some in. On the thread that applies, in a replay too; must neither block nor

@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
@@ -60,7 +61,7 @@ class CheckpointedStateTest {
             }
             assertThat(exported(machine)).isEqualTo(all);
 
-            assertThat(apply(machine, new Command.GiveSlots(1, 2, 0, GIVEN_UP_TO, 2)))
+            assertThat(apply(machine, new OwnershipCommand.GiveSlots(1, 2, 0, GIVEN_UP_TO, 2)))
                     .isEqualTo(new CommandResult.Done());
             assertThat(exported(machine)).isEqualTo(kept).isNotEqualTo(all);
             try (CheckpointedState state = new CheckpointedState(machine.beginCapture())) {

@@ -119,7 +119,8 @@ class CodecTest {
                         new Command.Put(
                                 Samples.b("k"), Samples.b("v"), Precondition.ALWAYS, ExpiryChange.NEVER, false)));
         assertCommand(
-                "02 0000000000000102 ac02 07 05 02 0f 05", new Envelope(300, 7, 5, 3, 258, new Command.DropSlots(5)));
+                "02 0000000000000102 ac02 07 05 02 0f 05",
+                new Envelope(300, 7, 5, 3, 258, new OwnershipCommand.DropSlots(5)));
         assertCommand(
                 "01 0000000000000000 00 00 00 01 016b 00 03ac02 02e807 01",
                 new Command.Put(
@@ -160,21 +161,23 @@ class CodecTest {
         assertCommand("01 0000000000000000 00 00 00 0b 01 0161", new Command.EvictExpired(List.of(Samples.b("a"))));
         assertCommand(
                 "01 0000000000000000 00 00 00 0c 03 04 8040 ac02 01 0377686f",
-                new Command.SplitShard(3, 4, 8192, 300, 1, Samples.b("who")));
+                new OwnershipCommand.SplitShard(3, 4, 8192, 300, 1, Samples.b("who")));
         assertCommand(
-                "01 0000000000000000 00 00 00 0d 03 05 8040 ff7f ac02", new Command.GiveSlots(3, 5, 8192, 16383, 300));
+                "01 0000000000000000 00 00 00 0d 03 05 8040 ff7f ac02",
+                new OwnershipCommand.GiveSlots(3, 5, 8192, 16383, 300));
         assertCommand(
                 "01 0000000000000000 00 00 00 0e ac02 05 8040 ff7f 07 ac02 01 016b 0176 09 00"
                         + " 01 0b 06 02 02 02 0d 04 02 02",
-                new Command.AbsorbSlots(300, 5, 8192, 16383, Samples.piece()));
-        assertCommand("01 0000000000000000 00 00 00 0f 05", new Command.DropSlots(5));
-        assertCommand("01 0000000000000000 00 00 00 10 03 05", new Command.RaiseEpoch(3, 5));
+                new OwnershipCommand.AbsorbSlots(300, 5, 8192, 16383, Samples.piece()));
+        assertCommand("01 0000000000000000 00 00 00 0f 05", new OwnershipCommand.DropSlots(5));
+        assertCommand("01 0000000000000000 00 00 00 10 03 05", new OwnershipCommand.RaiseEpoch(3, 5));
         assertCommand(
                 "01 0000000000000000 00 00 00 14 ac02 e807 01 00 05", new Command.LimitSessions(300, 1_000, 1, 0, 5));
         assertCommand(
                 "01 0000000000000000 00 00 00 15 ac02 02 01 ac02 05 8040 ff7f 07 ac02 01 016b 0176 09 00"
                         + " 01 0b 06 02 02 02 0d 04 02 02",
-                new Command.AbsorbPart(300, 2, true, new Command.AbsorbSlots(300, 5, 8192, 16383, Samples.piece())));
+                new OwnershipCommand.AbsorbPart(
+                        300, 2, true, new OwnershipCommand.AbsorbSlots(300, 5, 8192, 16383, Samples.piece())));
         assertCommand("01 0000000000000000 00 00 00 20 ff7f", new Command.ClearAround(16383));
     }
 

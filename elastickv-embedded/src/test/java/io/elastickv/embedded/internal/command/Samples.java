@@ -89,15 +89,16 @@ final class Samples {
         commands.add(new Command.ClearAround(16383));
         commands.add(new Command.OpenSession("node-ä"));
         commands.add(new Command.EvictExpired(List.of(b("a"), b("bb"))));
-        commands.add(new Command.SplitShard(3, 4, 8192, 300, 1, b("who")));
-        commands.add(new Command.GiveSlots(3, 5, 8192, 16383, 300));
-        commands.add(new Command.AbsorbSlots(300, 5, 8192, 16383, piece()));
-        commands.add(new Command.AbsorbSlots(0, 1, 0, 0, new Piece(0, 0, List.of(), List.of())));
-        commands.add(new Command.AbsorbPart(1L << 40, 0, false, new Command.AbsorbSlots(300, 5, 8192, 16383, piece())));
-        commands.add(new Command.DropSlots(5));
-        commands.add(new Command.RaiseEpoch(3, 5));
+        commands.add(new OwnershipCommand.SplitShard(3, 4, 8192, 300, 1, b("who")));
+        commands.add(new OwnershipCommand.GiveSlots(3, 5, 8192, 16383, 300));
+        commands.add(new OwnershipCommand.AbsorbSlots(300, 5, 8192, 16383, piece()));
+        commands.add(new OwnershipCommand.AbsorbSlots(0, 1, 0, 0, new Piece(0, 0, List.of(), List.of())));
+        commands.add(new OwnershipCommand.AbsorbPart(
+                1L << 40, 0, false, new OwnershipCommand.AbsorbSlots(300, 5, 8192, 16383, piece())));
+        commands.add(new OwnershipCommand.DropSlots(5));
+        commands.add(new OwnershipCommand.RaiseEpoch(3, 5));
         commands.add(new Command.LimitSessions(300, 1_000, 1, 0, 1L << 33));
-        commands.add(new Command.SplitShard(0, Long.MAX_VALUE, 1, 0, -1, new byte[0]));
+        commands.add(new OwnershipCommand.SplitShard(0, Long.MAX_VALUE, 1, 0, -1, new byte[0]));
         byte[] longKey = new byte[CommandLimits.MAX_KEY_BYTES];
         Arrays.fill(longKey, (byte) 3);
         commands.add(new Command.Put(longKey, new byte[200_000], Precondition.ALWAYS, ExpiryChange.NEVER, false));

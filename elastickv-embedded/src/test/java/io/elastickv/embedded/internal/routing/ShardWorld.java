@@ -2,10 +2,10 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryCodec;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -176,7 +176,7 @@ final class ShardWorld implements AutoCloseable {
         int id = nextShard++;
         CommandResult result = apply(
                 parent,
-                CommandCodec.encode(Envelope.of(new Command.SplitShard(
+                CommandCodec.encode(Envelope.of(new OwnershipCommand.SplitShard(
                         parent.epoch, parent.epoch + 1, slot, id, parent.epoch + 1, new byte[0]))));
         if (!(result instanceof CommandResult.ShardSplit)) {
             throw new AssertionError(result.toString());
@@ -187,7 +187,7 @@ final class ShardWorld implements AutoCloseable {
         parent.splits.add(shards.get(id).claim());
     }
 
-    private void splitOff(ShardStateMachine machine, Command.SplitShard split, ShardStateMachine child) {
+    private void splitOff(ShardStateMachine machine, OwnershipCommand.SplitShard split, ShardStateMachine child) {
         Shard parent = ownerOf(split.firstSlot());
         Shard right = new Shard(
                 split.newShard(), child, child.appliedIndex(), split.newEpoch(), split.firstSlot(), parent.last);

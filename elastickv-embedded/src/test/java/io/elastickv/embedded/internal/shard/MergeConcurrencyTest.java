@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -126,7 +127,7 @@ class MergeConcurrencyTest {
         void round(ShardStateMachine left, int child) throws Exception {
             long epoch = left.ownership().epoch();
             int border = 1 + random.nextInt(16383);
-            apply(left, new Command.SplitShard(epoch, epoch + 1, border, child, epoch + 1, new byte[0]));
+            apply(left, new OwnershipCommand.SplitShard(epoch, epoch + 1, border, child, epoch + 1, new byte[0]));
             ShardStateMachine right = machines.get(machines.size() - 1);
             write(left, right, 200);
             while (!right.ownership().slots().isEmpty()) {
@@ -135,14 +136,14 @@ class MergeConcurrencyTest {
                 int last = random.nextInt(3) == 0
                         ? owned.last()
                         : owned.first() + random.nextInt(owned.last() - owned.first() + 1);
-                apply(right, new Command.GiveSlots(next - 1, next, owned.first(), last, 0));
+                apply(right, new OwnershipCommand.GiveSlots(next - 1, next, owned.first(), last, 0));
                 finding.add(threads.submit((random.nextBoolean() ? left : right)::findEntriesToMove));
                 var piece = right.readGiven(next, right.sessions().get());
-                assertThat(apply(left, new Command.AbsorbSlots(child, next, owned.first(), last, piece)))
+                assertThat(apply(left, new OwnershipCommand.AbsorbSlots(child, next, owned.first(), last, piece)))
                         .isEqualTo(new CommandResult.Done());
                 pieces++;
                 write(left, right, 50);
-                apply(right, new Command.DropSlots(next));
+                apply(right, new OwnershipCommand.DropSlots(next));
                 write(left, right, 50);
                 left.tidyUp(random.nextInt(50));
             }

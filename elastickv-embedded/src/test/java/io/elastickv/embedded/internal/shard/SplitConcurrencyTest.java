@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -199,7 +200,7 @@ class SplitConcurrencyTest {
                 int slot = 1 + random.nextInt(16383);
                 CommandResult result = machine.apply(
                         ++index,
-                        CommandCodec.encode(Envelope.of(new Command.SplitShard(
+                        CommandCodec.encode(Envelope.of(new OwnershipCommand.SplitShard(
                                 epoch, epoch + 1, slot, 1 + shard * 31 + (int) epoch, 1, new byte[0]))));
                 if (result instanceof CommandResult.ShardSplit) {
                     epoch++;

@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
@@ -56,7 +57,8 @@ final class SplitCosts {
         for (int n = 0; n < keys; n++) {
             left.apply(++index, put(n));
         }
-        byte[] split = CommandCodec.encode(Envelope.of(new Command.SplitShard(1, 2, 8192 + 100, 2, 1, new byte[100])));
+        byte[] split = CommandCodec.encode(
+                Envelope.of(new OwnershipCommand.SplitShard(1, 2, 8192 + 100, 2, 1, new byte[100])));
         double before = median(left, null, keys, index, 100_000);
         index += 100_000;
         long start = System.nanoTime();

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.PieceParts;
 import io.elastickv.embedded.internal.command.Precondition;
@@ -66,7 +67,7 @@ final class SplitWorld implements AutoCloseable {
         }
 
         @Override
-        public void split(ShardStateMachine parent, Command.SplitShard split, ShardStateMachine child) {
+        public void split(ShardStateMachine parent, OwnershipCommand.SplitShard split, ShardStateMachine child) {
             machines.put(split.newShard(), child);
             parent.childIsSafe(split.newShard());
         }
@@ -82,7 +83,8 @@ final class SplitWorld implements AutoCloseable {
     }
 
     /** Slots on their way. */
-    private record Given(Command.GiveSlots command, Shard to, Map<String, StoredValue> entries, boolean absorbed) {}
+    private record Given(
+            OwnershipCommand.GiveSlots command, Shard to, Map<String, StoredValue> entries, boolean absorbed) {}
 
     /** What is known of a shard. */
     static final class Shard {
@@ -307,7 +309,7 @@ final class SplitWorld implements AutoCloseable {
                 : Math.min(16383, Math.max(1, KeySlot.of(keys.get(random.nextInt(keys.size()))) + random.nextInt(2)));
         boolean stale = random.nextInt(10) == 0;
         int child = shards.size();
-        var split = new Command.SplitShard(
+        var split = new OwnershipCommand.SplitShard(
                 stale ? shard.epoch - 1 : shard.epoch, shard.epoch + 1, slot, child, shard.epoch + 1, new byte[] {1});
         boolean possible = !stale && shard.given == null && slot > shard.owned.first() && slot <= shard.owned.last();
         CommandResult result = apply(shard, 0, 0, 0, split);
@@ -344,7 +346,12 @@ final class SplitWorld implements AutoCloseable {
                 return;
             }
             if (given != null) {
-                apply(right, 0, 0, 0, new Command.DropSlots(given.command().epoch()));
+                apply(
+                        right,
+                        0,
+                        0,
+                        0,
+                        new OwnershipCommand.DropSlots(given.command().epoch()));
                 tick(right);
                 right.given = null;
                 return;
@@ -372,8 +379,8 @@ final class SplitWorld implements AutoCloseable {
         int first = right.owned.first();
         int last = random.nextBoolean() ? right.owned.last() : first + random.nextInt(right.owned.last() - first + 1);
         long epoch = Math.max(left.epoch, right.epoch) + 1;
-        var give = new Command.GiveSlots(right.epoch, epoch, first, last, left.id);
-        var stale = new Command.GiveSlots(right.epoch - 1, epoch, first, last, left.id);
+        var give = new OwnershipCommand.GiveSlots(right.epoch, epoch, first, last, left.id);
+        var stale = new OwnershipCommand.GiveSlots(right.epoch - 1, epoch, first, last, left.id);
         assertThat(apply(right, 0, 0, 0, stale)).isEqualTo(new CommandResult.WrongShard(right.epoch));
         tick(right);
         for (int times = 1 + random.nextInt(2); times > 0; times--) {
@@ -395,7 +402,7 @@ final class SplitWorld implements AutoCloseable {
 
     private void absorb(Shard right, Given given) {
         Shard left = given.to();
-        Command.GiveSlots give = given.command();
+        OwnershipCommand.GiveSlots give = given.command();
         Replicas from = random.nextBoolean() ? first : second;
         Piece piece =
                 from.of(right).readGiven(give.epoch(), from.of(right).sessions().get());
@@ -426,21 +433,22 @@ final class SplitWorld implements AutoCloseable {
         merged++;
     }
 
-    private static Command.AbsorbSlots absorbing(Shard right, Command.GiveSlots give, Piece piece) {
-        return new Command.AbsorbSlots(right.id, give.epoch(), give.first(), give.last(), piece);
+    private static OwnershipCommand.AbsorbSlots absorbing(Shard right, OwnershipCommand.GiveSlots give, Piece piece) {
+        return new OwnershipCommand.AbsorbSlots(right.id, give.epoch(), give.first(), give.last(), piece);
     }
 
     /** Returns the last part of one or more; perhaps after others of an attempt that went no further. */
-    private Command allButTheLastPart(Shard left, Shard right, Command.GiveSlots give, Piece piece) {
+    private Command allButTheLastPart(Shard left, Shard right, OwnershipCommand.GiveSlots give, Piece piece) {
         for (long attempt = random.nextInt(3); ; attempt--) {
             List<Piece> parts = PieceParts.of(piece, 1 + random.nextInt(100));
             int sent = attempt == 0 ? parts.size() - 1 : random.nextInt(parts.size());
             for (int number = 0; number <= sent; number++) {
-                Command part = new Command.AbsorbPart(
+                Command part = new OwnershipCommand.AbsorbPart(
                         attempt,
                         number,
                         number == parts.size() - 1,
-                        new Command.AbsorbSlots(right.id, give.epoch(), give.first(), give.last(), parts.get(number)));
+                        new OwnershipCommand.AbsorbSlots(
+                                right.id, give.epoch(), give.first(), give.last(), parts.get(number)));
                 if (number == parts.size() - 1) {
                     if (attempt == 0) {
                         return part;
@@ -456,7 +464,8 @@ final class SplitWorld implements AutoCloseable {
                     tick(left);
                 }
                 if (random.nextInt(10) == 0) {
-                    var early = new Command.AbsorbPart(attempt, number + 2, true, absorbing(right, give, piece));
+                    var early =
+                            new OwnershipCommand.AbsorbPart(attempt, number + 2, true, absorbing(right, give, piece));
                     assertThat(apply(left, 0, 0, 0, early))
                             .as("seed %d, a part that comes before others", seed)
                             .isEqualTo(new CommandResult.WrongShard(left.epoch));

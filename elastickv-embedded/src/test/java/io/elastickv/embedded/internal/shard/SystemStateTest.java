@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.command.LeaseCommand;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -125,7 +126,7 @@ final class SystemStateTest {
                 assertThat(apply(command)).isEqualTo(apply(rebuilt, command));
             }
             index++;
-            apply(rebuilt, new Command.RaiseEpoch(epoch, epoch + 1));
+            apply(rebuilt, new OwnershipCommand.RaiseEpoch(epoch, epoch + 1));
             assertThat(digest(rebuilt)).isEqualTo(digest(machine));
         }
     }

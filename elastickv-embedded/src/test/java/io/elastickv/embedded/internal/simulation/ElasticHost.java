@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.files.NodeFiles;
@@ -233,7 +234,7 @@ final class ElasticHost implements NodeStack.Host {
     public SplitHost splitHost(SplitHost real) {
         return simulation.mutation.splitHost(this, new SplitHost() {
             @Override
-            public void split(ShardStateMachine parent, Command.SplitShard split, ShardStateMachine child) {
+            public void split(ShardStateMachine parent, OwnershipCommand.SplitShard split, ShardStateMachine child) {
                 simulation.noteSplit(split.newShard());
                 real.split(parent, split, child);
             }

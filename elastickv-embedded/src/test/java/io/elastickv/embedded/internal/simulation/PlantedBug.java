@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -361,10 +362,11 @@ enum PlantedBug {
         Object apply(Replica replica, long index, byte[] payload) {
             Envelope envelope = CommandCodec.decode(payload);
             Command other;
-            if (envelope.command() instanceof Command.AbsorbSlots absorb) {
+            if (envelope.command() instanceof OwnershipCommand.AbsorbSlots absorb) {
                 other = other(absorb);
-            } else if (envelope.command() instanceof Command.AbsorbPart part) {
-                other = new Command.AbsorbPart(part.attempt(), part.number(), part.isLast(), other(part.slots()));
+            } else if (envelope.command() instanceof OwnershipCommand.AbsorbPart part) {
+                other = new OwnershipCommand.AbsorbPart(
+                        part.attempt(), part.number(), part.isLast(), other(part.slots()));
             } else {
                 return replica.machine.apply(index, payload);
             }
@@ -372,8 +374,8 @@ enum PlantedBug {
                     index, CommandCodec.encode(new Envelope(0, 0, 0, envelope.timeMillis(), other)));
         }
 
-        private Command.AbsorbSlots other(Command.AbsorbSlots absorb) {
-            return new Command.AbsorbSlots(
+        private OwnershipCommand.AbsorbSlots other(OwnershipCommand.AbsorbSlots absorb) {
+            return new OwnershipCommand.AbsorbSlots(
                     absorb.from(), absorb.epoch(), absorb.first(), absorb.last(), taken(absorb.piece()));
         }
     }

@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.node.control.OwnershipProtocol.Owned;
@@ -66,7 +67,7 @@ final class OwnershipChanges {
                     if (now != expectedEpoch) {
                         answer.accept(Answer.done("its epoch is " + now));
                     } else {
-                        Command.RaiseEpoch command = new Command.RaiseEpoch(expectedEpoch, epoch);
+                        OwnershipCommand.RaiseEpoch command = new OwnershipCommand.RaiseEpoch(expectedEpoch, epoch);
                         propose(host, CommandCodec.encode(Envelope.of(command)), answer, "its epoch is " + epoch);
                     }
                 },
@@ -101,7 +102,7 @@ final class OwnershipChanges {
             answer.accept(Answer.later("its members are being changed, learners are " + committed.learners()));
             return;
         }
-        Command.SplitShard command = new Command.SplitShard(
+        OwnershipCommand.SplitShard command = new OwnershipCommand.SplitShard(
                 request.expectedEpoch(),
                 request.epoch(),
                 request.firstSlot(),

@@ -61,8 +61,8 @@ public final class OwnershipProtocol {
     static final int METHOD_FENCE = 18;
 
     /**
-     * A request to split a shard; see {@link io.elastickv.embedded.internal.command.Command.SplitShard}. The child's
-     * first members are those that the shard has then.
+     * A request to split a shard; see {@link io.elastickv.embedded.internal.command.OwnershipCommand.SplitShard}. The
+     * child's first members are those that the shard has then.
      */
     record Split(int shard, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch) {
 
@@ -85,7 +85,7 @@ public final class OwnershipProtocol {
     }
 
     /**
-     * A request to give slots away; see {@link io.elastickv.embedded.internal.command.Command.GiveSlots}.
+     * A request to give slots away; see {@link io.elastickv.embedded.internal.command.OwnershipCommand.GiveSlots}.
      *
      * @param leader of {@code to}: the slots are sent there at once, as nobody serves them meanwhile; empty if that is
      *     to be asked for later

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.PieceParts;
 import io.elastickv.embedded.internal.common.Answer;
@@ -97,15 +98,16 @@ final class PieceSender {
         }
     }
 
-    private static Command.AbsorbSlots absorbing(OwnershipProtocol.Absorb request, Piece piece) {
-        return new Command.AbsorbSlots(request.shard(), request.epoch(), request.first(), request.last(), piece);
+    private static OwnershipCommand.AbsorbSlots absorbing(OwnershipProtocol.Absorb request, Piece piece) {
+        return new OwnershipCommand.AbsorbSlots(
+                request.shard(), request.epoch(), request.first(), request.last(), piece);
     }
 
     private static List<Command> parts(OwnershipProtocol.Absorb request, List<Piece> pieces, long attempt) {
         List<Command> parts = new ArrayList<>();
         for (Piece piece : pieces) {
             boolean isLast = parts.size() == pieces.size() - 1;
-            parts.add(new Command.AbsorbPart(attempt, parts.size(), isLast, absorbing(request, piece)));
+            parts.add(new OwnershipCommand.AbsorbPart(attempt, parts.size(), isLast, absorbing(request, piece)));
         }
         return parts;
     }

@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
@@ -149,7 +150,7 @@ public final class SlotMoves {
                                         "the slots have grown to more than " + most + " bytes, or too many entries"));
                                 return;
                             }
-                            Command give = new Command.GiveSlots(
+                            Command give = new OwnershipCommand.GiveSlots(
                                     request.expectedEpoch(),
                                     request.epoch(),
                                     request.first(),
@@ -234,8 +235,8 @@ public final class SlotMoves {
         later(answer, () -> {
             // All of it is looked at here: once in the log it must be good.
             Command decoded = CommandCodec.decode(command).command();
-            Command.AbsorbSlots absorb = slotsOf(decoded);
-            String done = decoded instanceof Command.AbsorbPart part && !part.isLast()
+            OwnershipCommand.AbsorbSlots absorb = slotsOf(decoded);
+            String done = decoded instanceof OwnershipCommand.AbsorbPart part && !part.isLast()
                     ? "a part of slots has arrived"
                     : "slots are taken in";
             owners.onLeader(
@@ -260,11 +261,11 @@ public final class SlotMoves {
         });
     }
 
-    private static Command.AbsorbSlots slotsOf(Command command) {
-        if (command instanceof Command.AbsorbSlots whole) {
+    private static OwnershipCommand.AbsorbSlots slotsOf(Command command) {
+        if (command instanceof OwnershipCommand.AbsorbSlots whole) {
             return whole;
         }
-        if (command instanceof Command.AbsorbPart part) {
+        if (command instanceof OwnershipCommand.AbsorbPart part) {
             return part.slots();
         }
         throw new IllegalArgumentException("another command than one that takes slots in");
@@ -281,7 +282,11 @@ public final class SlotMoves {
                     } else if (given.epoch() != epoch) {
                         answer.accept(Answer.refused("it has slots that were given in epoch " + given.epoch()));
                     } else {
-                        owners.propose(host, encoded(new Command.DropSlots(epoch)), answer, "given slots are deleted");
+                        owners.propose(
+                                host,
+                                encoded(new OwnershipCommand.DropSlots(epoch)),
+                                answer,
+                                "given slots are deleted");
                     }
                 },
                 () -> answer.accept(NOT_LEADER));

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -79,8 +80,8 @@ public final class SplitWarmUp {
             }
             parent.meter().roll(System.nanoTime(), true);
             for (int split = 1; split <= CUTS.length; split++) {
-                Command.SplitShard command =
-                        new Command.SplitShard(split, split + 1, CUTS[split - 1], split, split + 1, members);
+                OwnershipCommand.SplitShard command =
+                        new OwnershipCommand.SplitShard(split, split + 1, CUTS[split - 1], split, split + 1, members);
                 parent.apply(++index, CommandCodec.encode(Envelope.of(command)));
             }
             ReplicaProtocol.encode(Answer.done("it is split")); // also on the loop

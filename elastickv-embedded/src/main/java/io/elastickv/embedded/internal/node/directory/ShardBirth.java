@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node.directory;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
-import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
@@ -48,7 +48,7 @@ public record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slot
     }
 
     /** That of the shard that {@code split} makes of {@code slots} of {@code parent}. */
-    public static ShardBirth of(int parent, Command.SplitShard split, SlotRanges slots) {
+    public static ShardBirth of(int parent, OwnershipCommand.SplitShard split, SlotRanges slots) {
         return new ShardBirth(
                 split.newShard(),
                 parent,

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node.replica;
 
-import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.node.directory.ShardBirth;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SplitHost;
@@ -89,7 +89,7 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     }
 
     @Override
-    public void split(ShardStateMachine parent, Command.SplitShard split, ShardStateMachine child) {
+    public void split(ShardStateMachine parent, OwnershipCommand.SplitShard split, ShardStateMachine child) {
         ShardBirth birth =
                 ShardBirth.of(parent.shardId(), split, child.ownership().slots());
         Later later = live;

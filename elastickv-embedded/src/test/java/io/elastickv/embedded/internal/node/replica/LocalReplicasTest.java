@@ -8,6 +8,7 @@ import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeConfigs;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
@@ -217,7 +218,7 @@ final class LocalReplicasTest {
     }
 
     private static byte[] split(Configuration members) {
-        Command.SplitShard split = new Command.SplitShard(1, 2, BORDER, CHILD, 2, members.encode());
+        OwnershipCommand.SplitShard split = new OwnershipCommand.SplitShard(1, 2, BORDER, CHILD, 2, members.encode());
         return CommandCodec.encode(Envelope.of(split));
     }
 

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -54,7 +55,7 @@ class SplitCleanupTest {
             apply(parent, new Command.Put(key(i), key(i), Precondition.ALWAYS, ExpiryChange.NEVER, false));
         }
         cleanup.poll();
-        apply(parent, new Command.SplitShard(1, 2, BORDER, 1, 2, new byte[0]));
+        apply(parent, new OwnershipCommand.SplitShard(1, 2, BORDER, 1, 2, new byte[0]));
 
         cleanup.poll();
         nanos += TimeUnit.MILLISECONDS.toNanos(1_900);

@@ -8,6 +8,7 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.files.FaultyFiles;
@@ -70,7 +71,8 @@ class SplitRecoveryTest {
         for (int i = 1; i < SPLIT_INDEX; i++) {
             batch.add(PARENT, entry(i, 1, new Command.Increment(i % 2 == 0 ? LEFT : RIGHT, 1)));
         }
-        batch.add(PARENT, entry(SPLIT_INDEX, 1, new Command.SplitShard(1, 2, BORDER, CHILD, 1, THREE.encode())));
+        batch.add(
+                PARENT, entry(SPLIT_INDEX, 1, new OwnershipCommand.SplitShard(1, 2, BORDER, CHILD, 1, THREE.encode())));
         batch.add(PARENT, entry(SPLIT_INDEX + 1, 1, new Command.Increment(LEFT, 1)));
         batch.add(PARENT, entry(SPLIT_INDEX + 2, 1, new Command.Increment(RIGHT, 1)));
         write(batch.addCommit(PARENT, SPLIT_INDEX + 2));
