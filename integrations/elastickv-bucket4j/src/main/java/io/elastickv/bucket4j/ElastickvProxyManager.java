@@ -1,0 +1,143 @@
+package io.elastickv.bucket4j;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.Condition;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.PutOptions;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.api.WriteResult;
+import io.github.bucket4j.distributed.ExpirationAfterWriteStrategy;
+import io.github.bucket4j.distributed.proxy.AbstractProxyManagerBuilder;
+import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.AbstractCompareAndSwapBasedProxyManager;
+import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.AsyncCompareAndSwapOperation;
+import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.CompareAndSwapOperation;
+import io.github.bucket4j.distributed.remote.RemoteBucketState;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Buckets as entries of a map, changed by compare-and-swap. Failures of the store are passed on: a swap of unknown
+ * outcome is not repeated, as that could take tokens twice. Thread-safe.
+ */
+public final class ElastickvProxyManager<K> extends AbstractCompareAndSwapBasedProxyManager<K> {
+    private final KeyValueStore store;
+    private final DistributedMap<K, Bytes> buckets;
+    private final ExpirationAfterWriteStrategy expiration;
+
+    private ElastickvProxyManager(Builder<K> builder) {
+        super(builder.getClientSideConfig());
+        this.store = builder.store;
+        this.buckets = builder.getRequestTimeoutNanos()
+                .map(Duration::ofNanos)
+                .map(builder.buckets::withTimeout)
+                .orElse(builder.buckets);
+        this.expiration = builder.getExpirationAfterWrite().orElseGet(ExpirationAfterWriteStrategy::none);
+    }
+
+    /** For the buckets in the map of this name. */
+    public static <K> Builder<K> builder(ElastickvNode node, String mapName, Codec<K> keys) {
+        return new Builder<>(node.store(), node.map(mapName, keys, Codecs.bytes()));
+    }
+
+    /** Takes the usual settings of Bucket4j. Without {@code expirationAfterWrite} buckets stay for ever. */
+    public static final class Builder<K> extends AbstractProxyManagerBuilder<K, ElastickvProxyManager<K>, Builder<K>> {
+        private final KeyValueStore store;
+        private final DistributedMap<K, Bytes> buckets;
+
+        private Builder(KeyValueStore store, DistributedMap<K, Bytes> buckets) {
+            this.store = store;
+            this.buckets = buckets;
+        }
+
+        @Override
+        public ElastickvProxyManager<K> build() {
+            return new ElastickvProxyManager<>(this);
+        }
+
+        @Override
+        public boolean isExpireAfterWriteSupported() {
+            return true;
+        }
+    }
+
+    @Override
+    protected CompareAndSwapOperation beginCompareAndSwapOperation(K key) {
+        Bytes at = buckets.storeKey(key);
+        return new CompareAndSwapOperation() {
+            @Override
+            public Optional<byte[]> getStateData(Optional<Long> timeoutNanos) {
+                return data(within(timeoutNanos).get(at));
+            }
+
+            @Override
+            public boolean compareAndSwap(
+                    byte @Nullable [] seen, byte[] next, RemoteBucketState state, Optional<Long> timeoutNanos) {
+                return within(timeoutNanos)
+                        .put(at, Bytes.copyOf(next), swap(seen, state))
+                        .applied();
+            }
+        };
+    }
+
+    @Override
+    protected AsyncCompareAndSwapOperation beginAsyncCompareAndSwapOperation(K key) {
+        Bytes at = buckets.storeKey(key);
+        return new AsyncCompareAndSwapOperation() {
+            @Override
+            public CompletableFuture<Optional<byte[]>> getStateData(Optional<Long> timeoutNanos) {
+                return within(timeoutNanos).async().get(at).thenApply(ElastickvProxyManager::data);
+            }
+
+            @Override
+            public CompletableFuture<Boolean> compareAndSwap(
+                    byte @Nullable [] seen, byte[] next, RemoteBucketState state, Optional<Long> timeoutNanos) {
+                return within(timeoutNanos)
+                        .async()
+                        .put(at, Bytes.copyOf(next), swap(seen, state))
+                        .thenApply(WriteResult::applied);
+            }
+        };
+    }
+
+    @Override
+    public void removeProxy(K key) {
+        buckets.remove(key);
+    }
+
+    @Override
+    protected CompletableFuture<Void> removeAsync(K key) {
+        return buckets.async().remove(key).thenRun(() -> {});
+    }
+
+    @Override
+    public boolean isAsyncModeSupported() {
+        return true;
+    }
+
+    @Override
+    public boolean isExpireAfterWriteSupported() {
+        return true;
+    }
+
+    private KeyValueStore within(Optional<Long> timeoutNanos) {
+        return timeoutNanos.map(Duration::ofNanos).map(store::withTimeout).orElse(store);
+    }
+
+    private static Optional<byte[]> data(Optional<VersionedValue> found) {
+        return found.map(stored -> stored.value().toByteArray());
+    }
+
+    private PutOptions swap(byte @Nullable [] seen, RemoteBucketState state) {
+        long millis = expiration.calculateTimeToLiveMillis(state, getClientSideTime());
+        return PutOptions.defaults()
+                .when(seen == null ? Condition.absent() : Condition.valueIs(Bytes.copyOf(seen)))
+                .expiry(millis < 0 ? Expiry.never() : Expiry.after(Duration.ofMillis(Math.max(1, millis))));
+    }
+}

@@ -1,0 +1,71 @@
+package io.elastickv.bucket4j;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.Codecs;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.LocalCluster;
+import io.github.bucket4j.BucketConfiguration;
+import io.github.bucket4j.distributed.ExpirationAfterWriteStrategy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+class Bucket4jIT {
+    private static final BucketConfiguration TWENTY = BucketConfiguration.builder()
+            .addLimit(limit -> limit.capacity(20).refillIntervally(20, Duration.ofDays(1)))
+            .build();
+
+    private static LocalCluster cluster;
+    private static List<ElastickvNode> nodes;
+
+    @BeforeAll
+    static void start() {
+        // A member that is alone follows jumps of its clock at once, if they are below a minute.
+        cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady();
+        nodes = List.of(cluster.node(0), cluster.startClient("client"));
+        nodes.get(1).awaitReady(Duration.ofSeconds(20));
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    private static ElastickvProxyManager.Builder<String> on(int node) {
+        return ElastickvProxyManager.builder(nodes.get(node), "buckets", Codecs.utf8());
+    }
+
+    @Test
+    void blockingAndAsynchronousCallersOfTwoNodesGetEachTokenOnce() {
+        var blocking = on(0).build().getProxy("shared", () -> TWENTY);
+        var async = on(1).requestTimeout(Duration.ofSeconds(30))
+                .build()
+                .asAsync()
+                .getProxy("shared", () -> CompletableFuture.completedFuture(TWENTY));
+        var calls = IntStream.range(0, 15).mapToObj(i -> async.tryConsume(1)).toList();
+        long taken = IntStream.range(0, 15).filter(i -> blocking.tryConsume(1)).count();
+        assertThat(taken + calls.stream().filter(CompletableFuture::join).count())
+                .isEqualTo(20);
+    }
+
+    @Test
+    void aBucketStaysUntilItExpiresOrIsRemoved() {
+        on(0).expirationAfterWrite(ExpirationAfterWriteStrategy.fixedTimeToLive(Duration.ofSeconds(30)))
+                .build()
+                .getProxy("brief", () -> TWENTY)
+                .tryConsume(1);
+        var other = on(1).build();
+        other.getProxy("lasting", () -> TWENTY).tryConsume(1);
+        assertThat(other.getProxyConfiguration("brief")).isPresent();
+        cluster.advanceClocks(Duration.ofSeconds(31));
+        assertThat(other.getProxyConfiguration("brief")).isEmpty();
+        assertThat(other.getProxyConfiguration("lasting")).isPresent();
+        other.asAsync().removeProxy("lasting").join();
+        assertThat(other.getProxyConfiguration("lasting")).isEmpty();
+    }
+}
