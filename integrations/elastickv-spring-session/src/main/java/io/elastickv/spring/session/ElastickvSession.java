@@ -1,0 +1,165 @@
+package io.elastickv.spring.session;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
+import io.elastickv.api.CodecException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.session.Session;
+import org.springframework.session.SessionIdGenerator;
+
+/** One request's copy of a session, which remembers what was changed in it. Thread-safe. */
+public final class ElastickvSession implements Session {
+    private final Codec<Object> codec;
+    private final SessionIdGenerator ids;
+    private final Map<String, Object> decoded = new HashMap<>();
+    private final Set<String> changed = new HashSet<>();
+    private SessionState base;
+    private String id;
+    private @Nullable String storedId;
+    private Instant accessed;
+    private @Nullable Duration changedMaxInactive;
+
+    /** @param storedId null for a new session */
+    ElastickvSession(
+            String id, @Nullable String storedId, SessionState base, Codec<Object> codec, SessionIdGenerator ids) {
+        this.id = id;
+        this.storedId = storedId;
+        this.base = base;
+        this.accessed = base.accessed();
+        this.codec = codec;
+        this.ids = ids;
+    }
+
+    @Override
+    public synchronized String getId() {
+        return id;
+    }
+
+    @Override
+    public synchronized String changeSessionId() {
+        id = ids.generate();
+        return id;
+    }
+
+    @Override
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // The signature is Spring's.
+    public synchronized <T> @Nullable T getAttribute(String name) {
+        Bytes bytes = base.attributes().get(name);
+        if (bytes != null && !changed.contains(name) && !decoded.containsKey(name)) {
+            try {
+                decoded.put(name, codec.decode(bytes));
+            } catch (RuntimeException e) {
+                // Without the cause, which may quote the value.
+                throw new CodecException("the session attribute " + name + " cannot be read as " + codec.typeName()
+                        + ": " + e.getClass());
+            }
+        }
+        return (T) decoded.get(name);
+    }
+
+    @Override
+    public synchronized Set<String> getAttributeNames() {
+        Set<String> names = new HashSet<>(base.attributes().keySet());
+        names.removeAll(changed);
+        names.addAll(decoded.keySet());
+        return names;
+    }
+
+    @Override
+    public synchronized void setAttribute(String name, @Nullable Object value) {
+        changed.add(name);
+        if (value == null) {
+            decoded.remove(name);
+        } else {
+            decoded.put(name, value);
+        }
+    }
+
+    @Override
+    public void removeAttribute(String name) {
+        setAttribute(name, null);
+    }
+
+    @Override
+    public synchronized Instant getCreationTime() {
+        return base.created();
+    }
+
+    @Override
+    public synchronized void setLastAccessedTime(Instant time) {
+        accessed = time;
+    }
+
+    @Override
+    public synchronized Instant getLastAccessedTime() {
+        return accessed;
+    }
+
+    @Override
+    public synchronized void setMaxInactiveInterval(Duration interval) {
+        changedMaxInactive = interval;
+    }
+
+    @Override
+    public synchronized Duration getMaxInactiveInterval() {
+        return Objects.requireNonNullElse(changedMaxInactive, base.maxInactive());
+    }
+
+    @Override
+    public synchronized boolean isExpired() {
+        Duration limit = getMaxInactiveInterval();
+        return !limit.isNegative() && !Instant.now().isBefore(accessed.plus(limit));
+    }
+
+    synchronized Optional<String> storedId() {
+        return Optional.ofNullable(storedId);
+    }
+
+    synchronized boolean isSaved() {
+        return id.equals(storedId)
+                && changed.isEmpty()
+                && changedMaxInactive == null
+                && accessed.equals(base.accessed());
+    }
+
+    /** The state as this request sees it. */
+    synchronized SessionState ownState() {
+        Map<String, Bytes> attributes = new HashMap<>(base.attributes());
+        for (String name : changed) {
+            Object value = decoded.get(name);
+            attributes.compute(name, (any, old) -> value == null ? null : codec.encode(value));
+        }
+        return new SessionState(base.created(), accessed, getMaxInactiveInterval(), attributes, base.indexes());
+    }
+
+    /** What others have stored meanwhile, with those parts of {@code own} that were changed here. */
+    synchronized SessionState merge(SessionState own, SessionState stored) {
+        Map<String, Bytes> attributes = new HashMap<>(stored.attributes());
+        changed.forEach(
+                name -> attributes.compute(name, (any, old) -> own.attributes().get(name)));
+        // A slow request must not take back the access of a later one.
+        boolean overtaken =
+                stored.accessed().isAfter(base.accessed()) && stored.accessed().isAfter(accessed);
+        return new SessionState(
+                stored.created(),
+                overtaken ? stored.accessed() : accessed,
+                Objects.requireNonNullElse(changedMaxInactive, stored.maxInactive()),
+                attributes,
+                stored.indexes());
+    }
+
+    synchronized void saved(SessionState own) {
+        base = own;
+        storedId = id;
+        changed.clear();
+        changedMaxInactive = null;
+    }
+}
