@@ -1,0 +1,5 @@
+/** Codecs for JSON, Kryo and Protobuf. */
+@NullMarked
+package io.elastickv.codecs;
+
+import org.jspecify.annotations.NullMarked;

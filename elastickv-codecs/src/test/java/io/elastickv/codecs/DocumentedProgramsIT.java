@@ -1,0 +1,81 @@
+package io.elastickv.codecs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.embedded.FreePorts;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The programs of the manual are short, compile, and print what their comments say. */
+class DocumentedProgramsIT {
+    private static final String DIRECTORY = ".dataDirectory(Path.of(\"data/n1\"))";
+
+    @TempDir
+    Path temporary;
+
+    @ParameterizedTest
+    @Timeout(60)
+    @CsvSource({"maps,2", "watch,1", "coordination,2", "transactions,1"})
+    void programsPrintWhatTheySay(String page, int count) throws Exception {
+        List<String> programs = all("(?s)```java\\R(.*?)```", Files.readString(Path.of("../docs", page + ".md")));
+        assertThat(programs).hasSize(count);
+        for (String program : programs) {
+            String name = all("public class (\\w+)", program).get(0);
+            assertThat(program.lines().count()).as("lines of %s", name).isLessThanOrEqualTo(15);
+            compile(name, program);
+            assertThat(run(name)).as("output of %s", name).isNotEmpty().isEqualTo(all("; // (.*)", program));
+        }
+    }
+
+    private void compile(String name, String program) throws IOException {
+        assertThat(program).contains(DIRECTORY);
+        String data = temporary.resolve("data-" + name).toString().replace('\\', '/');
+        String settings = ".port(" + FreePorts.choose() + ")" + DIRECTORY.replace("data/n1", data);
+        Path source = Files.writeString(temporary.resolve(name + ".java"), program.replace(DIRECTORY, settings));
+        var errors = new ByteArrayOutputStream();
+        int status = ToolProvider.getSystemJavaCompiler()
+                .run(
+                        null,
+                        errors,
+                        errors,
+                        "-proc:none",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        source.toString());
+        assertThat(status).as("%s", errors.toString(UTF_8)).isZero();
+    }
+
+    private List<String> run(String name) throws Exception {
+        var printed = new ByteArrayOutputStream();
+        PrintStream before = System.out;
+        try (var loader = new URLClassLoader(
+                new URL[] {temporary.toUri().toURL()}, getClass().getClassLoader())) {
+            System.setOut(new PrintStream(printed, true, UTF_8));
+            loader.loadClass(name).getMethod("main", String[].class).invoke(null, (Object) new String[0]);
+        } finally {
+            System.setOut(before);
+        }
+        return printed.toString(UTF_8).lines().toList();
+    }
+
+    private static List<String> all(String regex, String text) {
+        return Pattern.compile(regex)
+                .matcher(text)
+                .results()
+                .map(match -> match.group(1))
+                .toList();
+    }
+}
