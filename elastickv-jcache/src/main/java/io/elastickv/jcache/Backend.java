@@ -1,0 +1,67 @@
+package io.elastickv.jcache;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import javax.cache.configuration.CompleteConfiguration;
+import javax.cache.integration.CacheLoader;
+import javax.cache.integration.CacheLoaderException;
+import javax.cache.integration.CacheWriter;
+import javax.cache.integration.CacheWriterException;
+import org.jspecify.annotations.Nullable;
+
+/** The application's loader and writer, either of which may be missing. */
+final class Backend<K, V> {
+    private final @Nullable CacheLoader<K, V> loader;
+    private final @Nullable CacheWriter<K, V> writer;
+    private final boolean readThrough;
+
+    @SuppressWarnings("unchecked") // A writer only consumes keys and values.
+    Backend(CompleteConfiguration<K, V> settings) {
+        var loaders = settings.getCacheLoaderFactory();
+        var writers = settings.getCacheWriterFactory();
+        loader = loaders == null ? null : loaders.create();
+        writer = writers == null || !settings.isWriteThrough() ? null : (CacheWriter<K, V>) writers.create();
+        readThrough = loader != null && settings.isReadThrough();
+    }
+
+    boolean readsThrough() {
+        return readThrough;
+    }
+
+    boolean writesThrough() {
+        return writer != null;
+    }
+
+    @Nullable
+    V load(K key) {
+        try {
+            return loader == null || !readThrough ? null : loader.load(key);
+        } catch (RuntimeException e) {
+            throw e instanceof CacheLoaderException ? e : new CacheLoaderException(e);
+        }
+    }
+
+    Map<K, V> loadAll(List<K> keys) {
+        try {
+            return loader == null || keys.isEmpty() ? Map.of() : loader.loadAll(keys);
+        } catch (RuntimeException e) {
+            throw e instanceof CacheLoaderException ? e : new CacheLoaderException(e);
+        }
+    }
+
+    void write(Consumer<CacheWriter<K, V>> call) {
+        try {
+            if (writer != null) {
+                call.accept(writer);
+            }
+        } catch (RuntimeException e) {
+            throw e instanceof CacheWriterException ? e : new CacheWriterException(e);
+        }
+    }
+
+    void close() {
+        Calls.close(loader);
+        Calls.close(writer);
+    }
+}

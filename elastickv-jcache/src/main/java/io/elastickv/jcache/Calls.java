@@ -1,0 +1,51 @@
+package io.elastickv.jcache;
+
+import io.elastickv.api.ElastickvException;
+import java.util.function.Supplier;
+import javax.cache.CacheException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** How JCache wants calls to fail. */
+final class Calls {
+    /** The longest wait for other users of a key. It outlasts the lease of a dead node's lock, which is 10 s. */
+    static final long PATIENCE_SECONDS = 30;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Calls.class);
+
+    private Calls() {}
+
+    static <T> T get(Supplier<T> callOfStore) {
+        try {
+            return callOfStore.get();
+        } catch (ElastickvException e) {
+            throw new CacheException(e);
+        }
+    }
+
+    static void run(Runnable callOfStore) {
+        try {
+            callOfStore.run();
+        } catch (ElastickvException e) {
+            throw new CacheException(e);
+        }
+    }
+
+    static <T> T unwrap(Object object, Class<T> type) {
+        if (!type.isInstance(object)) {
+            throw new IllegalArgumentException(object.getClass().getName() + " is no " + type.getName());
+        }
+        return type.cast(object);
+    }
+
+    static void close(@Nullable Object customization) {
+        if (customization instanceof AutoCloseable closeable) {
+            try {
+                closeable.close();
+            } catch (Exception e) {
+                LOG.warn("Cannot close {}", closeable.getClass().getName(), e);
+            }
+        }
+    }
+}

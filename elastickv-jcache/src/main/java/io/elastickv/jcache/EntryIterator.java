@@ -1,0 +1,45 @@
+package io.elastickv.jcache;
+
+import io.elastickv.api.Bytes;
+import java.util.Iterator;
+import java.util.Map;
+import javax.cache.Cache;
+import org.jspecify.annotations.Nullable;
+
+/** Goes through a cache page by page. */
+final class EntryIterator<K, V> implements Iterator<Cache.Entry<K, V>> {
+    private final Cache<K, V> cache;
+    private final EntryStore<K, V> store;
+    private final Operations<K, V> operations;
+    private final Iterator<Map.Entry<Bytes, Bytes>> stored;
+    private @Nullable K last;
+
+    EntryIterator(Cache<K, V> cache, EntryStore<K, V> store, Operations<K, V> operations) {
+        this.cache = cache;
+        this.store = store;
+        this.operations = operations;
+        this.stored = Calls.get(() -> store.map.entries().iterator());
+    }
+
+    @Override
+    public boolean hasNext() {
+        return Calls.get(stored::hasNext);
+    }
+
+    @Override
+    public Cache.Entry<K, V> next() {
+        Map.Entry<Bytes, Bytes> entry = Calls.get(stored::next);
+        operations.visited(entry.getKey());
+        last = store.key(entry.getKey());
+        return new CacheEntry<>(last, store.value(entry.getValue()));
+    }
+
+    @Override
+    public void remove() {
+        if (last == null) {
+            throw new IllegalStateException("remove() needs a next() before it");
+        }
+        cache.remove(last);
+        last = null;
+    }
+}

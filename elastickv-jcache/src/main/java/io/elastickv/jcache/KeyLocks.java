@@ -1,0 +1,84 @@
+package io.elastickv.jcache;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Coordination;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvException;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import javax.cache.CacheException;
+
+/**
+ * Lets the writers of a key take turns: those of this process, or with write-through those of the cluster. Atomicity in
+ * the cache does not rest on it; the order in which writers and synchronous listeners are called does.
+ */
+final class KeyLocks {
+    private record Shared(Lock lock, int users) {}
+
+    private final Map<Bytes, Shared> inUse = new ConcurrentHashMap<>();
+    private final Function<Bytes, Lock> newLock;
+
+    private KeyLocks(Function<Bytes, Lock> newLock) {
+        this.newLock = newLock;
+    }
+
+    static KeyLocks local() {
+        return new KeyLocks(key -> new ReentrantLock());
+    }
+
+    static KeyLocks clusterWide(Coordination coordination, DistributedMap<Bytes, Bytes> map) {
+        return new KeyLocks(key -> coordination.lock(
+                "jcache|" + UUID.nameUUIDFromBytes(map.storeKey(key).toByteArray())));
+    }
+    /** Locks in one order, so that calls on many keys do not wait for each other in a circle. */
+    Held lock(Collection<Bytes> keys) {
+        Held held = new Held();
+        try {
+            new TreeSet<>(keys).forEach(held::add);
+            return held;
+        } catch (RuntimeException e) {
+            held.close();
+            throw e;
+        }
+    }
+
+    final class Held implements AutoCloseable {
+        private final Deque<AutoCloseable> releases = new ArrayDeque<>();
+
+        private void add(Bytes key) {
+            Lock lock = inUse.compute(
+                            key,
+                            (same, was) -> was == null
+                                    ? new Shared(newLock.apply(key), 1)
+                                    : new Shared(was.lock(), was.users() + 1))
+                    .lock();
+            releases.push(() -> inUse.computeIfPresent(
+                    key, (same, was) -> was.users() == 1 ? null : new Shared(lock, was.users() - 1)));
+            try {
+                if (!lock.tryLock(Calls.PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+                    throw new CacheException("a key stayed locked for " + Calls.PATIENCE_SECONDS + " s");
+                }
+                releases.push(lock::unlock);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new CacheException(e);
+            } catch (ElastickvException e) {
+                throw new CacheException(e);
+            }
+        }
+
+        @Override
+        public void close() {
+            releases.forEach(Calls::close);
+        }
+    }
+}

@@ -1,0 +1,358 @@
+package io.elastickv.jcache;
+
+import static java.util.Objects.requireNonNull;
+
+import io.elastickv.jcache.Operations.Mode;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import javax.cache.Cache;
+import javax.cache.CacheException;
+import javax.cache.CacheManager;
+import javax.cache.configuration.CacheEntryListenerConfiguration;
+import javax.cache.configuration.CompleteConfiguration;
+import javax.cache.configuration.Configuration;
+import javax.cache.configuration.MutableConfiguration;
+import javax.cache.integration.CompletionListener;
+import javax.cache.processor.EntryProcessor;
+import javax.cache.processor.EntryProcessorException;
+import javax.cache.processor.EntryProcessorResult;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** An open cache: checks the calls of JCache and says them in terms of {@link Operations}. */
+final class NodeCache<K, V> implements Cache<K, V> {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeCache.class);
+
+    private final NodeCacheManager manager;
+    private final String name;
+    private final MutableConfiguration<K, V> settings;
+    private final EntryStore<K, V> store;
+    private final Backend<K, V> backend;
+    private final Operations<K, V> single;
+    private final BulkOperations<K, V> bulk;
+    private final Statistics statistics = new Statistics();
+    private final BeanRegistration statisticsBean;
+    private final BeanRegistration settingsBean;
+    private final Map<CacheEntryListenerConfiguration<K, V>, Subscription<K, V>> listeners = new ConcurrentHashMap<>();
+    private final ExecutorService loading;
+    private final Gate loads = new Gate();
+    private volatile boolean closed;
+
+    NodeCache(NodeCacheManager manager, String name, MutableConfiguration<K, V> settings) {
+        this.manager = manager;
+        this.name = name;
+        this.settings = settings;
+        store = new EntryStore<>(manager, name, settings);
+        backend = new Backend<>(settings);
+        KeyLocks locks = backend.writesThrough()
+                ? KeyLocks.clusterWide(manager.node().coordination(), store.map)
+                : KeyLocks.local();
+        single = new Operations<>(
+                store, backend, locks, settings.getExpiryPolicyFactory().create(), statistics, listeners.values());
+        bulk = new BulkOperations<>(store, backend, single);
+        statisticsBean = new BeanRegistration("CacheStatistics", manager.getURI(), name, statistics);
+        settingsBean = new BeanRegistration("CacheConfiguration", manager.getURI(), name, new SettingsBean(this));
+        loading = new ThreadPoolExecutor(
+                0,
+                1,
+                1,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                task -> new Thread(task, "elastickv-" + manager.node().name() + "-jcache-" + name));
+    }
+
+    synchronized void start() {
+        settings.getCacheEntryListenerConfigurations().forEach(this::subscribe);
+        enableStatistics(settings.isStatisticsEnabled());
+        enableManagement(settings.isManagementEnabled());
+    }
+
+    @Override
+    public @Nullable V get(K key) {
+        checkOpen();
+        V value = single.read(store.encodeKey(key));
+        if (value != null || !backend.readsThrough()) {
+            return value;
+        }
+        return single.run(key, Mode.BLIND, draft -> Optional.ofNullable(draft.getValue()))
+                .orElse(null);
+    }
+
+    @Override
+    public Map<K, V> getAll(Set<? extends K> keys) {
+        checkOpen();
+        return bulk.getAll(List.copyOf(keys));
+    }
+
+    @Override
+    public boolean containsKey(K key) {
+        checkOpen();
+        return store.contains(key);
+    }
+
+    @Override
+    public void loadAll(Set<? extends K> keys, boolean replace, @Nullable CompletionListener listener) {
+        checkOpen();
+        List<K> asked = List.copyOf(keys);
+        loading.execute(() -> {
+            try {
+                List<K> wanted = asked.stream()
+                        .filter(key -> replace || !store.contains(key))
+                        .toList();
+                if (!loads.pass(() -> bulk.load(wanted, replace))) {
+                    throw new IllegalStateException("cache " + name + " was closed before it could load");
+                }
+            } catch (RuntimeException e) {
+                if (listener == null) {
+                    LOG.warn("Cannot load into cache {}", name, e);
+                } else {
+                    listener.onException(e);
+                }
+                return;
+            }
+            if (listener != null) {
+                listener.onCompletion();
+            }
+        });
+    }
+
+    @Override
+    public void put(K key, V value) {
+        check(value);
+        single.run(key, Mode.BLIND, draft -> draft.setIf(true, value));
+    }
+
+    @Override
+    public @Nullable V getAndPut(K key, V value) {
+        check(value);
+        return getAnd(key, draft -> draft.setValue(value));
+    }
+
+    @Override
+    public void putAll(Map<? extends K, ? extends V> entries) {
+        checkOpen();
+        bulk.putAll(entries);
+    }
+
+    @Override
+    public boolean putIfAbsent(K key, V value) {
+        check(value);
+        return single.run(key, Mode.READING, draft -> draft.setIf(!draft.exists(), value));
+    }
+
+    @Override
+    public boolean remove(K key) {
+        checkOpen();
+        return single.run(key, Mode.BLIND, Draft::take);
+    }
+
+    @Override
+    public boolean remove(K key, V expected) {
+        check(expected);
+        return single.run(key, Mode.READING, draft -> draft.cached().equals(Optional.of(expected)) && draft.take());
+    }
+
+    @Override
+    public @Nullable V getAndRemove(K key) {
+        checkOpen();
+        return getAnd(key, Draft::remove);
+    }
+
+    @Override
+    public boolean replace(K key, V expected, V value) {
+        check(expected);
+        check(value);
+        return single.run(key, Mode.READING, draft -> draft.setIf(draft.cached().equals(Optional.of(expected)), value));
+    }
+
+    @Override
+    public boolean replace(K key, V value) {
+        check(value);
+        return single.run(key, Mode.READING, draft -> draft.setIf(draft.exists(), value));
+    }
+
+    @Override
+    public @Nullable V getAndReplace(K key, V value) {
+        check(value);
+        return getAnd(key, draft -> draft.setIf(draft.exists(), value));
+    }
+
+    @Override
+    public void removeAll(Set<? extends K> keys) {
+        checkOpen();
+        bulk.removeAll(List.copyOf(keys));
+    }
+
+    @Override
+    public void removeAll() {
+        checkOpen();
+        Calls.run(bulk::removeAll);
+    }
+
+    @Override
+    public void clear() {
+        checkOpen();
+        Calls.run(store.map::clear);
+    }
+
+    @Override
+    public <T> @Nullable T invoke(K key, EntryProcessor<K, V, T> processor, Object... arguments) {
+        checkOpen();
+        requireNonNull(processor, "processor");
+        Optional<T> result = single.run(key, Mode.READING, draft -> {
+            try {
+                return Optional.ofNullable(processor.process(draft, arguments));
+            } catch (RuntimeException e) {
+                throw ofProcessor(e);
+            }
+        });
+        return result.orElse(null);
+    }
+
+    @Override
+    public <T> Map<K, EntryProcessorResult<T>> invokeAll(
+            Set<? extends K> keys, EntryProcessor<K, V, T> processor, Object... arguments) {
+        checkOpen();
+        requireNonNull(processor, "processor");
+        Map<K, EntryProcessorResult<T>> results = new HashMap<>();
+        for (K key : List.copyOf(keys)) {
+            try {
+                T result = invoke(key, processor, arguments);
+                if (result != null) {
+                    results.put(key, () -> result);
+                }
+            } catch (CacheException e) {
+                results.put(key, () -> {
+                    throw ofProcessor(e);
+                });
+            }
+        }
+        return results;
+    }
+
+    @Override
+    public Iterator<Cache.Entry<K, V>> iterator() {
+        checkOpen();
+        return new EntryIterator<>(this, store, single);
+    }
+
+    @Override
+    public synchronized void registerCacheEntryListener(CacheEntryListenerConfiguration<K, V> listener) {
+        checkOpen();
+        if (listeners.containsKey(listener)) {
+            throw new IllegalArgumentException("cache " + name + " has this listener already");
+        }
+        subscribe(listener);
+        settings.addCacheEntryListenerConfiguration(listener);
+    }
+
+    @Override
+    public synchronized void deregisterCacheEntryListener(CacheEntryListenerConfiguration<K, V> listener) {
+        checkOpen();
+        Subscription<K, V> subscription = listeners.remove(listener);
+        if (subscription != null) {
+            settings.removeCacheEntryListenerConfiguration(listener);
+            subscription.close();
+        }
+    }
+
+    @Override
+    public <C extends Configuration<K, V>> C getConfiguration(Class<C> type) {
+        return Calls.unwrap(settings(), type);
+    }
+
+    @Override
+    public String getName() {
+        return name;
+    }
+
+    @Override
+    public CacheManager getCacheManager() {
+        return manager;
+    }
+
+    @Override
+    public synchronized void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        loading.shutdown();
+        loads.close();
+        statisticsBean.show(false);
+        settingsBean.show(false);
+        listeners.values().forEach(Subscription::close);
+        listeners.clear();
+        single.close();
+        backend.close();
+        manager.forget(this);
+    }
+
+    @Override
+    public boolean isClosed() {
+        return closed;
+    }
+
+    @Override
+    public <T> T unwrap(Class<T> type) {
+        return Calls.unwrap(this, type);
+    }
+
+    synchronized CompleteConfiguration<K, V> settings() {
+        return CodecConfiguration.copyOf(settings);
+    }
+
+    synchronized void enableStatistics(boolean on) {
+        checkOpen();
+        settings.setStatisticsEnabled(on);
+        statistics.enable(on);
+        statisticsBean.show(on);
+    }
+
+    synchronized void enableManagement(boolean on) {
+        checkOpen();
+        settings.setManagementEnabled(on);
+        settingsBean.show(on);
+    }
+
+    private void subscribe(CacheEntryListenerConfiguration<K, V> listener) {
+        var subscription = new Subscription<>(this, store, listener);
+        subscription.start();
+        listeners.put(listener, subscription);
+    }
+
+    private @Nullable V getAnd(K key, Consumer<Draft<K, V>> change) {
+        Optional<V> before = single.run(key, Mode.READING, draft -> {
+            Optional<V> cached = draft.cached();
+            change.accept(draft);
+            return cached;
+        });
+        return before.orElse(null);
+    }
+
+    private static RuntimeException ofProcessor(RuntimeException e) {
+        return e instanceof EntryProcessorException ? e : new EntryProcessorException(e);
+    }
+
+    private void check(V value) {
+        checkOpen();
+        requireNonNull(value, "value");
+    }
+
+    private void checkOpen() {
+        if (closed) {
+            throw new IllegalStateException("cache " + name + " is closed");
+        }
+    }
+}

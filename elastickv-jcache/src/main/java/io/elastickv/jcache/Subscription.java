@@ -1,0 +1,168 @@
+package io.elastickv.jcache;
+
+import static java.util.Objects.requireNonNull;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Change;
+import io.elastickv.api.Watch;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import javax.cache.Cache;
+import javax.cache.CacheException;
+import javax.cache.configuration.CacheEntryListenerConfiguration;
+import javax.cache.event.CacheEntryCreatedListener;
+import javax.cache.event.CacheEntryEvent;
+import javax.cache.event.CacheEntryEventFilter;
+import javax.cache.event.CacheEntryExpiredListener;
+import javax.cache.event.CacheEntryListener;
+import javax.cache.event.CacheEntryListenerException;
+import javax.cache.event.CacheEntryRemovedListener;
+import javax.cache.event.CacheEntryUpdatedListener;
+import javax.cache.event.EventType;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One listener. If synchronous, the writing thread tells it of its own cache's writes; a watch brings all else. */
+final class Subscription<K, V> {
+    private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
+
+    private final Cache<K, V> cache;
+    private final EntryStore<K, V> store;
+    private final boolean synchronous;
+    private final boolean needsOld;
+    private final CacheEntryListener<K, V> listener;
+    private final @Nullable CacheEntryEventFilter<? super K, ? super V> filter;
+    private final Gate gate = new Gate();
+    private final CompletableFuture<Boolean> synced = new CompletableFuture<>();
+
+    // A watch has no old values, so they are kept here if they are required. Only the watch uses these two fields.
+    private final Map<Bytes, Bytes> known = new HashMap<>();
+    private boolean resetting;
+
+    private volatile Watch.@Nullable Registration registration;
+
+    @SuppressWarnings("unchecked") // A listener only consumes keys and values.
+    Subscription(Cache<K, V> cache, EntryStore<K, V> store, CacheEntryListenerConfiguration<K, V> settings) {
+        this.cache = cache;
+        this.store = store;
+        synchronous = settings.isSynchronous();
+        needsOld = settings.isOldValueRequired();
+        listener = (CacheEntryListener<K, V>)
+                settings.getCacheEntryListenerFactory().create();
+        var filters = settings.getCacheEntryEventFilterFactory();
+        filter = filters == null ? null : filters.create();
+    }
+    /** Does all of the work although a listener throws, and then throws the first such failure. */
+    static <T> void despiteListeners(Collection<T> items, Consumer<T> work) {
+        CacheEntryListenerException first = null;
+        for (T item : items) {
+            try {
+                work.accept(item);
+            } catch (CacheEntryListenerException e) {
+                first = first == null ? e : first;
+            }
+        }
+        if (first != null) {
+            throw first;
+        }
+    }
+
+    void start() {
+        Watch<Bytes, Bytes> watch = needsOld ? store.map.watch().withState() : store.map.watch();
+        try {
+            registration = watch.listen(this::watched, failure -> {
+                synced.completeExceptionally(failure);
+                LOG.warn("A listener of cache {} has lost its watch", cache.getName(), failure);
+            });
+            if (needsOld) {
+                synced.orTimeout(Calls.PATIENCE_SECONDS, TimeUnit.SECONDS).join();
+            }
+        } catch (RuntimeException e) {
+            close();
+            throw new CacheException("cannot listen to cache " + cache.getName(), e);
+        }
+    }
+
+    void changedHere(EventType type, Bytes key, Bytes value, @Nullable Bytes old) {
+        try {
+            if (synchronous) {
+                deliver(type, key, value, old);
+            }
+        } catch (RuntimeException e) {
+            throw e instanceof CacheEntryListenerException ? e : new CacheEntryListenerException(e);
+        }
+    }
+
+    void close() {
+        Calls.close(registration);
+        gate.close();
+        Calls.close(listener);
+        Calls.close(filter);
+    }
+
+    private void watched(Change<Bytes, Bytes> change) {
+        try {
+            switch (change.kind()) {
+                case RESET -> {
+                    if (!needsOld || synced.isDone()) {
+                        LOG.warn("A listener of cache {} has missed events", cache.getName());
+                    }
+                    resetting = true;
+                    known.clear();
+                }
+                case SYNCED -> {
+                    resetting = false;
+                    synced.complete(true);
+                }
+                case PUT -> written(requireNonNull(change.key()), requireNonNull(change.value()));
+                // A removal has come as a note before this, and a clear has no events.
+                case DELETE -> known.remove(change.key());
+                case EXPIRE -> {
+                    Bytes old = known.remove(change.key());
+                    deliver(EventType.EXPIRED, requireNonNull(change.key()), old, old);
+                }
+            }
+        } catch (RuntimeException e) {
+            LOG.warn("A listener of cache {} has failed on an event", cache.getName(), e);
+        }
+    }
+
+    private void written(Bytes key, Bytes stored) {
+        Envelope envelope = Envelope.decode(stored);
+        EventType type = envelope.type();
+        boolean gone = type == EventType.REMOVED || type == EventType.EXPIRED;
+        Bytes old = needsOld && !gone ? known.put(key, stored) : known.remove(key);
+        boolean told = synchronous && envelope.origin() == store.origin && type != EventType.EXPIRED;
+        if (!resetting && !told) {
+            deliver(type, key, gone ? old : stored, type == EventType.CREATED ? null : old);
+        }
+    }
+
+    private void deliver(EventType type, Bytes key, @Nullable Bytes value, @Nullable Bytes old) {
+        Consumer<Iterable<CacheEntryEvent<? extends K, ? extends V>>> method = switch (type) {
+            case CREATED -> listener instanceof CacheEntryCreatedListener<K, V> it ? it::onCreated : null;
+            case UPDATED -> listener instanceof CacheEntryUpdatedListener<K, V> it ? it::onUpdated : null;
+            case REMOVED -> listener instanceof CacheEntryRemovedListener<K, V> it ? it::onRemoved : null;
+            case EXPIRED -> listener instanceof CacheEntryExpiredListener<K, V> it ? it::onExpired : null;
+        };
+        if (method != null) {
+            var event = new EntryEvent<K, V>(
+                    cache,
+                    type,
+                    store.key(key),
+                    value == null ? null : store.value(value),
+                    old == null ? null : store.value(old));
+            gate.pass(() -> {
+                if (filter == null || filter.evaluate(event)) {
+                    method.accept(List.of(event));
+                }
+            });
+        }
+    }
+}
