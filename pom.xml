@@ -43,6 +43,9 @@
         <module>elastickv-redis-adapter</module>
         <module>elastickv-micrometer</module>
         <module>elastickv-spring-boot-starter</module>
+        <module>elastickv-codecs</module>
+        <module>elastickv-jcache</module>
+        <module>integrations</module>
         <module>samples</module>
         <module>benchmarks</module>
     </modules>
@@ -74,6 +77,20 @@
         <jline.version>3.30.16</jline.version>
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
         <spring-boot-4.version>4.2.0</spring-boot-4.version>
+        <jackson.version>2.21.4</jackson.version>
+        <kryo.version>5.7.1</kryo.version>
+        <protobuf.version>4.32.1</protobuf.version>
+        <jcache.version>1.1.1</jcache.version>
+        <junit4.version>4.13.2</junit4.version>
+        <!-- A release whose compliance tests are published. -->
+        <bucket4j.version>8.14.0</bucket4j.version>
+        <!-- The release whose compliance tests are published. -->
+        <shedlock.version>6.6.1</shedlock.version>
+        <!-- As in Spring Boot 3. -->
+        <spring-framework.version>6.2.19</spring-framework.version>
+        <spring-integration.version>6.5.10</spring-integration.version>
+        <spring-session.version>3.5.7</spring-session.version>
+        <jakarta-servlet.version>6.1.0</jakarta-servlet.version>
         <!-- That of Spring Boot 3. -->
         <micrometer.version>1.15.12</micrometer.version>
         <jackson-annotations.version>2.21</jackson-annotations.version>

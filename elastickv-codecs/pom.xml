@@ -15,9 +15,6 @@
     <description>Codecs for JSON, Kryo and Protobuf.</description>
     <properties>
         <module.name>io.elastickv.codecs</module.name>
-        <jackson.version>2.21.4</jackson.version>
-        <kryo.version>5.7.1</kryo.version>
-        <protobuf.version>4.32.1</protobuf.version>
     </properties>
     <dependencies>
         <dependency>

@@ -15,8 +15,6 @@
     <description>A provider of JCache (JSR 107) on the maps of a node.</description>
     <properties>
         <module.name>io.elastickv.jcache</module.name>
-        <jcache.version>1.1.1</jcache.version>
-        <junit4.version>4.13.2</junit4.version>
     </properties>
     <dependencies>
         <dependency>

@@ -16,8 +16,6 @@
     <description>Rate limits of Bucket4j that all nodes share.</description>
     <properties>
         <module.name>io.elastickv.bucket4j</module.name>
-        <!-- A release whose compliance tests are published. -->
-        <bucket4j.version>8.14.0</bucket4j.version>
     </properties>
     <dependencies>
         <dependency>

@@ -16,8 +16,6 @@
     <description>Locks for the scheduled tasks of ShedLock.</description>
     <properties>
         <module.name>io.elastickv.shedlock</module.name>
-        <!-- The release whose compliance tests are published. -->
-        <shedlock.version>6.6.1</shedlock.version>
     </properties>
     <dependencies>
         <dependency>

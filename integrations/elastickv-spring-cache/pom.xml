@@ -16,8 +16,6 @@
     <description>Caches of Spring that all nodes share.</description>
     <properties>
         <module.name>io.elastickv.spring.cache</module.name>
-        <!-- As in Spring Boot 3. -->
-        <spring-framework.version>6.2.19</spring-framework.version>
     </properties>
     <dependencyManagement>
         <dependencies>

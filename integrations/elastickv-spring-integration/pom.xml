@@ -16,9 +16,6 @@
     <description>The locks of the cluster for Spring Integration.</description>
     <properties>
         <module.name>io.elastickv.spring.integration</module.name>
-        <!-- As in Spring Boot 3. -->
-        <spring-framework.version>6.2.19</spring-framework.version>
-        <spring-integration.version>6.5.10</spring-integration.version>
     </properties>
     <dependencyManagement>
         <dependencies>

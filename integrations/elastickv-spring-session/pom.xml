@@ -16,10 +16,6 @@
     <description>Sessions of Spring Session that all nodes share.</description>
     <properties>
         <module.name>io.elastickv.spring.session</module.name>
-        <!-- As in Spring Boot 3. -->
-        <spring-framework.version>6.2.19</spring-framework.version>
-        <spring-session.version>3.5.7</spring-session.version>
-        <jakarta-servlet.version>6.1.0</jakarta-servlet.version>
     </properties>
     <dependencyManagement>
         <dependencies>

@@ -120,7 +120,11 @@ final class ServicesRun {
                 "lock and unlock against two puts",
                 blocking(() -> {
                     lock.lock();
-                    lock.unlock();
+                    try {
+                        lock.fence();
+                    } finally {
+                        lock.unlock();
+                    }
                 }),
                 blocking(() -> List.of(here, here).forEach(key -> store.put(key, value))));
         turns.compare(

@@ -72,6 +72,8 @@ final class CoordinationIT extends ServicesFixture {
         FencedReadWriteLock here = node.coordination().readWriteLock("rw");
         FencedReadWriteLock there = client.coordination().readWriteLock("rw");
         assertThat(here.readLock().tryLock()).isTrue();
+        Thread.currentThread().interrupt();
+        assertThatThrownBy(here.readLock()::lockInterruptibly).isInstanceOf(InterruptedException.class);
         assertThat(there.writeLock().tryLock()).isFalse();
         assertThat(there.readLock().tryLock()).isTrue();
         assertThatThrownBy(here.writeLock()::lock).isInstanceOf(IllegalStateException.class);

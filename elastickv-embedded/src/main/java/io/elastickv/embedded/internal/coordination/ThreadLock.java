@@ -70,6 +70,9 @@ final class ThreadLock implements FencedLock {
     }
 
     private boolean acquire(long waitNanos) throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
         Hold hold = holds.get(self());
         if (hold == null) {
             Optional<TicketLease> grant = tickets.acquire(wanted, waitNanos);

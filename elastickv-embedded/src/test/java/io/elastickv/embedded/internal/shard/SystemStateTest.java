@@ -138,7 +138,7 @@ final class SystemStateTest {
         return switch (random.nextInt(12)) {
             case 0 ->
                 new WatchCommand(SLOT, random.nextBoolean() ? new KeySelector(key, true) : new KeySelector(KEY, false));
-            case 1 -> lease(LeaseCommand.Action.values()[random.nextInt(4)], random.nextInt(1, 5));
+            case 1 -> lease(List.of(LeaseCommand.Action.values()).get(random.nextInt(4)), random.nextInt(1, 5));
             case 2 -> new TransactionCommand.Prepare(id, SLOT, new Command.AtomicBatch(List.of(), List.of(put)));
             case 3, 4, 5 -> new TransactionCommand.Finish(id, SLOT, random.nextBoolean());
             case 6 -> random.nextInt(20) == 0 ? new Command.Clear() : new Command.EvictExpired(List.of(key));
