@@ -678,12 +678,11 @@
                                     <reportsDirectory>${project.build.directory}/surefire-reports-newer-jdk</reportsDirectory>
                                     <!-- One thread on virtual time: what a seed does is the same on every JDK. -->
                                     <excludedGroups>${test.excludedGroups},simulation</excludedGroups>
-                                    <!-- Likewise plain logic; two tests of the state machine stand for its use of the storage. -->
+                                    <!-- Likewise plain logic. The storage engines have tests of their own. -->
                                     <excludes>
                                         <exclude>**/*$*</exclude>
                                         <exclude>%regex[.*/embedded/(architecture|history)/.*]</exclude>
-                                        <exclude>%regex[.*/embedded/internal/(command|placement|raft/core|routing)/.*]</exclude>
-                                        <exclude>%regex[.*/embedded/internal/shard/(?!CheckpointTest|ShardStateMachineTest).*]</exclude>
+                                        <exclude>%regex[.*/embedded/internal/(command|placement|raft/core|routing|shard)/.*]</exclude>
                                     </excludes>
                                 </configuration>
                             </execution>
