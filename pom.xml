@@ -128,7 +128,7 @@
         <!-- The tests on virtual time: no clock but their own, so they share the processors with anything. -->
         <simulation.groups>simulation</simulation.groups>
         <simulation.forks>2</simulation.forks>
-        <test.excludedGroups>soak</test.excludedGroups>
+        <test.excludedGroups>soak,extended</test.excludedGroups>
         <test.timeoutSeconds>1200</test.timeoutSeconds>
         <!-- Processes that share the unit tests; each chooses ports from a range of its own. With two of them on two processors
              tests of failure detectors go without a processor for a second now and then. -->
@@ -678,11 +678,11 @@
                                     <reportsDirectory>${project.build.directory}/surefire-reports-newer-jdk</reportsDirectory>
                                     <!-- One thread on virtual time: what a seed does is the same on every JDK. -->
                                     <excludedGroups>${test.excludedGroups},simulation</excludedGroups>
-                                    <!-- Likewise plain logic. The storage engines have tests of their own. -->
+                                    <!-- Likewise what uses no internals of the JDK. ContainerIT runs a whole cluster on each JDK. -->
                                     <excludes>
                                         <exclude>**/*$*</exclude>
                                         <exclude>%regex[.*/embedded/(architecture|history)/.*]</exclude>
-                                        <exclude>%regex[.*/embedded/internal/(command|placement|raft/core|routing|shard)/.*]</exclude>
+                                        <exclude>%regex[.*/embedded/internal/(command|placement|raft|routing|shard|system|transport)/.*]</exclude>
                                     </excludes>
                                 </configuration>
                             </execution>
@@ -700,6 +700,13 @@
         </profile>
 
         <!-- Only the long tests, those tagged "soak": hours, not minutes. -->
+        <profile>
+            <id>extended</id>
+            <properties>
+                <test.excludedGroups>soak</test.excludedGroups>
+            </properties>
+        </profile>
+
         <profile>
             <id>soak</id>
             <properties>

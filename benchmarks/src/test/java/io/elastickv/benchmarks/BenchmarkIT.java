@@ -7,12 +7,14 @@ import io.elastickv.embedded.StorageEngine;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All kinds of run, small: that they work, not how fast. */
 @Timeout(240)
+@Tag("extended")
 class BenchmarkIT {
 
     private static final BenchmarkCluster.Settings SETTINGS =

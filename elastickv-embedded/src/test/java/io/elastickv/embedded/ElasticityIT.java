@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -209,6 +210,7 @@ final class ElasticityIT {
 
     /** Whatever it was away for: once with its directory, once with an empty one. */
     @Test
+    @Tag("extended")
     void aNodeThatWasGivenUpComesBack() {
         try (LocalCluster cluster = elastic(4, 4)
                 .customize((i, builder) -> builder.replaceDeadNodesAfter(Duration.ofSeconds(2)))

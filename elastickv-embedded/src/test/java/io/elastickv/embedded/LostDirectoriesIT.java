@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * remembers the data decides, however slowly it comes back, and nobody is ever told that a key is absent.
  */
 @Tag("slow")
+@Tag("extended")
 final class LostDirectoriesIT {
 
     private static final int NODES = 3;

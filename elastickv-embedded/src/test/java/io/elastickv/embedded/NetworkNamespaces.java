@@ -60,7 +60,8 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
             close();
             throw new IllegalStateException(
                     "cannot make network namespaces, which this test needs; it takes root, iproute2 and iptables"
-                            + " (leave such tests out with -Dtest.excludedGroups=soak,netns): " + e.getMessage(),
+                            + " (leave such tests out with -Dtest.excludedGroups=soak,extended,netns): "
+                            + e.getMessage(),
                     e);
         }
     }

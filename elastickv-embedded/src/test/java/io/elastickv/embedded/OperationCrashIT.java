@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * it that should not be, on no node; no acknowledged write is lost, and all that clients saw is linearizable.
  * {@code DriverFailoverTest} has the same without processes, and more of it.
  */
+@Tag("extended")
 final class OperationCrashIT {
 
     private static final int SIZE = 5;

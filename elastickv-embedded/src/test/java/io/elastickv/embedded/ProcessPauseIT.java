@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Whole processes stopped with SIGSTOP and continued with SIGCONT: what a long collection of garbage, a virtual machine
  * that is moved, or a laptop that sleeps do. The paused member believes that no time has passed.
  */
+@Tag("extended")
 final class ProcessPauseIT {
 
     private static final Map<String, String> SETTINGS = Map.of("electionMillis", "600");

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("slow")
 @Timeout(180)
+@Tag("extended")
 class SmallHeapIT {
 
     private static final int VALUES = 60;

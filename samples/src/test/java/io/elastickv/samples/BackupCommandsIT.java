@@ -6,12 +6,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The two commands as their user runs them: from a cluster of three into an empty one of a single node. */
 @Timeout(300)
+@Tag("extended")
 class BackupCommandsIT {
 
     @TempDir

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("simulation")
 @Tag("slow")
 @Quiet
+@Tag("extended")
 class SimulationTeethTest {
 
     private static final int SEEDS = Integer.getInteger("sim.teeth", 1_000);

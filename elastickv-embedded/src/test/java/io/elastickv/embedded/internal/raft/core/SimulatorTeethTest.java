@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The simulator notices when a rule is broken: each of the stock protocol's mistakes is found within some seeds. */
 @Tag("simulation")
 @Tag("slow")
+@Tag("extended")
 class SimulatorTeethTest {
 
     private static final int SEEDS = Integer.getInteger("sim.teeth", 4_000);
