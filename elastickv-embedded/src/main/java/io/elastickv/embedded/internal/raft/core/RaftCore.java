@@ -1,18 +1,7 @@
 package io.elastickv.embedded.internal.raft.core;
 
-import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendRequest;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendResponse;
-import io.elastickv.embedded.internal.raft.core.RaftMessage.MemoryLost;
-import io.elastickv.embedded.internal.raft.core.RaftMessage.PreVoteRequest;
-import io.elastickv.embedded.internal.raft.core.RaftMessage.PreVoteResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.Quiesce;
-import io.elastickv.embedded.internal.raft.core.RaftMessage.ReadIndexRequest;
-import io.elastickv.embedded.internal.raft.core.RaftMessage.ReadIndexResponse;
-import io.elastickv.embedded.internal.raft.core.RaftMessage.RecoverUpTo;
-import io.elastickv.embedded.internal.raft.core.RaftMessage.SnapshotRequired;
-import io.elastickv.embedded.internal.raft.core.RaftMessage.TimeoutNow;
-import io.elastickv.embedded.internal.raft.core.RaftMessage.VoteRequest;
-import io.elastickv.embedded.internal.raft.core.RaftMessage.VoteResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -52,6 +41,7 @@ public final class RaftCore {
     private final LostMemory lostMemory;
     private final Elections elections;
     private final Quiescence quiescence;
+    private final MessageDispatch messages;
 
     private Effects handedOut = new Effects();
     /** Whether a pause was made allowance for, and no other member was heard since. */
@@ -88,6 +78,7 @@ public final class RaftCore {
         lostMemory = new LostMemory(s, follower, random.nextLong());
         elections = new Elections(s, follower, leader, snapshotNeed, lostMemory);
         quiescence = new Quiescence(s);
+        messages = new MessageDispatch(s, follower, leader, elections, snapshotNeed, lostMemory, quiescence);
         toldTerm = restored.hardState().term();
         if (s.mayHavePromised()) {
             s.promise.forgotten(toldTerm, nowNanos + config.leases().longestNanos());
@@ -233,122 +224,17 @@ public final class RaftCore {
             }
             pauseForgiven = false;
             s.replication.peer(sender).reachable = true;
-        } else if (onlyFromMembers(message) || from.equals(s.config.self())) {
+        } else if (MessageDispatch.onlyFromMembers(message) || from.equals(s.config.self())) {
             return;
         }
-        if (message instanceof Quiesce m && follows(from, m) && follower.agrees() && quiescence.follow(m)) {
+        if (message instanceof Quiesce m && messages.follows(from, m) && follower.agrees() && quiescence.follow(m)) {
             return;
         }
         // Heartbeats are answered in an idle group, too.
         if (quiescence.isQuiescent() || !(message instanceof AppendResponse)) {
             wake();
         }
-        if (message instanceof PreVoteRequest m) {
-            elections.onPreVoteRequest(from, m); // its term is a question, not a fact
-            return;
-        }
-        if (message instanceof VoteRequest m) {
-            if (m.leadershipTransfer()) {
-                s.promise.electionOrdered(m.term(), s.nowNanos);
-            } else if (m.term() > s.election.term()
-                    && (elections.holdsOnToLeader() || elections.isBoundAgainst(from))) {
-                return;
-            }
-        }
-        if (message.term() > s.election.term()) {
-            elections.becomeFollower(message.term(), message instanceof AppendRequest ? from : null);
-        }
-        try {
-            dispatch(from, sender, message);
-        } catch (RuntimeException e) {
-            s.broken = true;
-            throw e;
-        }
-    }
-
-    private static boolean onlyFromMembers(RaftMessage message) {
-        return message instanceof AppendResponse
-                || message instanceof VoteResponse
-                || message instanceof PreVoteResponse
-                || message instanceof MemoryLost;
-    }
-
-    private void dispatch(String from, int sender, RaftMessage message) {
-        if (message instanceof AppendRequest m) {
-            onAppendRequest(from, m);
-        } else if (message instanceof AppendResponse m) {
-            if (leads(m)) {
-                leader.onAppendResponse(sender, m);
-            }
-        } else if (message instanceof ReadIndexRequest m) {
-            onReadIndexRequest(from, m);
-        } else if (message instanceof ReadIndexResponse m) {
-            if (m.term() == s.election.term() && !s.election.isLeader()) {
-                follower.onReadIndexResponse(m);
-            }
-        } else if (message instanceof VoteRequest m) {
-            elections.onVoteRequest(from, m);
-        } else if (message instanceof VoteResponse m) {
-            elections.onVoteResponse(from, m);
-        } else if (message instanceof PreVoteResponse m) {
-            elections.onPreVoteResponse(from, m);
-        } else if (message instanceof TimeoutNow m) {
-            if (follows(from, m)) {
-                elections.onTimeoutNow();
-            }
-        } else if (message instanceof Quiesce) {
-            quiescence.wake(from); // this member cannot follow it
-        } else if (message instanceof SnapshotRequired m) {
-            if (follows(from, m)) {
-                snapshotNeed.required(m.leastIndex());
-            }
-        } else if (message instanceof MemoryLost m) {
-            if (leads(m)) {
-                leader.onMemoryLost(from, sender, m);
-            }
-        } else if (message instanceof RecoverUpTo m) {
-            if (follows(from, m)) {
-                lostMemory.onRecoverUpTo(m);
-            }
-        } else {
-            throw new AssertionError(message);
-        }
-    }
-
-    private boolean leads(RaftMessage message) {
-        return s.election.isLeader() && message.term() == s.election.term();
-    }
-
-    private boolean follows(String from, RaftMessage message) {
-        return message.term() == s.election.term() && from.equals(s.election.leader());
-    }
-
-    private void onAppendRequest(String from, AppendRequest m) {
-        if (m.term() < s.election.term()) {
-            // Tells a leader of the past that it is one, and one that is stuck in an old term how far we are.
-            s.out.send(from, new AppendResponse(s.election.term(), 0, false, 0, 0, m.prevIndex(), 0, 0));
-            return;
-        }
-        if (s.election.isLeader()) {
-            throw s.broken("member " + from + " leads term " + m.term() + ", and so does this one");
-        }
-        if (!from.equals(s.election.leader())) {
-            if (s.election.leader() != null) {
-                throw s.broken("members " + s.election.leader() + " and " + from + " both lead term " + m.term());
-            }
-            elections.becomeFollower(m.term(), from);
-        }
-        if (follower.append(m)) {
-            lostMemory.matched();
-        }
-    }
-
-    private void onReadIndexRequest(String from, ReadIndexRequest m) {
-        if (!leads(m)) {
-            s.out.send(from, new ReadIndexResponse(s.election.term(), m.context(), 0, s.wallMillis, false));
-            return;
-        }
-        leader.onReadIndexRequest(from, m);
+        messages.handle(from, sender, message);
     }
 
     /**
