@@ -19,11 +19,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * All machines of a cluster with {@link Durability#MEMORY} lose power, and their nodes are started with
@@ -51,8 +54,11 @@ class AllLostPowerIT {
     }
 
     private void start() {
-        cluster = LocalCluster.builder()
-                .shards(1)
+        start(LocalCluster.builder());
+    }
+
+    private void start(LocalCluster.Builder settings) {
+        cluster = settings.shards(1)
                 .durability(Durability.MEMORY)
                 .requestTimeout(Duration.ofSeconds(30))
                 .customize((i, builder) -> {
@@ -62,6 +68,22 @@ class AllLostPowerIT {
                     }
                 })
                 .startAndAwaitReady();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aWatchIsToldOfWhatWasLost(int nodes) throws IOException {
+        start(LocalCluster.builder().nodes(nodes).drivesPlacement());
+        int[] all = IntStream.range(0, nodes).toArray();
+        LossWitness.prepare(cluster);
+        for (int i : all) {
+            writtenBack(i, file -> !file.toString().endsWith(".tmp"));
+        }
+        LossWitness witness = LossWitness.write(cluster.node(A));
+        powerCut(all);
+
+        restart(all);
+        witness.assertIsToldBy(cluster.node(A));
     }
 
     @Test

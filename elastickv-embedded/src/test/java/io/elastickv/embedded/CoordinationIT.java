@@ -14,15 +14,21 @@ import io.elastickv.api.Fence;
 import io.elastickv.api.FencedLock;
 import io.elastickv.api.FencedReadWriteLock;
 import io.elastickv.api.Grant;
+import io.elastickv.api.ImportMode;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class CoordinationIT extends ServicesFixture {
     @Test
@@ -161,5 +167,39 @@ final class CoordinationIT extends ServicesFixture {
         assertThat(latch.countDown()).isZero();
         latch.reset();
         assertThat(latch.count()).isEqualTo(4);
+    }
+
+    @Test
+    void tokensGrowOverARestoreIntoAClusterWhoseClocksAreBehind(@TempDir Path directory) throws Exception {
+        List<String> names =
+                IntStream.range(0, 30).mapToObj(i -> "restored" + i).toList();
+        Map<String, Long> before = new HashMap<>();
+        for (String name : names) {
+            before.put(name, nextToken(node, name));
+        }
+        node.backups().exportTo(directory.resolve("backup"), PATIENCE);
+
+        try (ElastickvNode restored = Elastickv.builder()
+                .name("restored")
+                .port(FreePorts.choose())
+                .storage(StorageEngine.HEAP)
+                .dataDirectory(directory.resolve("data"))
+                .faults(
+                        (from, to) -> true,
+                        () -> System.currentTimeMillis() - Duration.ofDays(1).toMillis())
+                .start()) {
+            restored.backups().importFrom(directory.resolve("backup"), ImportMode.INTO_EMPTY, PATIENCE);
+            for (String name : names) {
+                assertThat(nextToken(restored, name))
+                        .isGreaterThan(before.get(name))
+                        .isLessThan(nextToken(restored, name));
+            }
+        }
+    }
+
+    private static long nextToken(ElastickvNode through, String name) throws InterruptedException {
+        try (Grant grant = through.coordination().mutex(name).acquire()) {
+            return grant.fence().token();
+        }
     }
 }

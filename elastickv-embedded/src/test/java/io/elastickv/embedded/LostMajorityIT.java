@@ -143,7 +143,9 @@ class LostMajorityIT {
     void whoWasGivenUpAndComesBackWithItsDataIsRefused() {
         try (LocalCluster cluster = start()) {
             put(cluster, 0, "before");
+            LossWitness.prepare(cluster);
             cluster.isolate(0);
+            LossWitness witness = LossWitness.write(cluster.node(1));
             put(cluster, 1, "later"); // acknowledged by the two that will be lost
             cluster.crash(1);
             cluster.crash(2);
@@ -169,6 +171,7 @@ class LostMajorityIT {
             put(cluster, 0, "after");
             cluster.stop(0);
             cluster.restart(0);
+            witness.assertIsToldBy(cluster.node(0));
             assertThat(found(cluster, 0, "after")).isEqualTo(20);
 
             // At once: together they are a majority of what they remember.

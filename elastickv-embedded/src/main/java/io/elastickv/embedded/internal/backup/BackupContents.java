@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.system.CommitRecord;
 import io.elastickv.embedded.internal.system.Intent;
+import io.elastickv.embedded.internal.system.Leases;
 import io.elastickv.embedded.internal.system.SystemEntries;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ final class BackupContents {
     private final Path file;
     private final BackupInfo info;
     private final Map<Bytes, Write> unfinished = new HashMap<>();
+    private long millisAboveTokens;
 
     /** Reads all of the file, and so checks it. */
     BackupContents(NodeFiles files, Path file) {
@@ -43,12 +45,14 @@ final class BackupContents {
         this.file = file;
         List<Intent> intents = new ArrayList<>();
         Set<TransactionId> committed = new HashSet<>();
-        this.info = read(files, file, (key, value, expiresAtMillis) -> {
+        this.info = read((key, value, expiresAtMillis) -> {
             int kind = ReservedKeys.isSystem(key) ? ReservedKeys.kindOf(key) : 0;
             if (kind == ReservedKeys.INTENT) {
                 intents.add(SystemEntries.decode(value, Intent::read));
             } else if (kind == ReservedKeys.COMMIT) {
                 committed.add(SystemEntries.decode(value, CommitRecord::read).id());
+            } else if (kind == ReservedKeys.QUEUE) {
+                millisAboveTokens = Math.max(millisAboveTokens, Leases.millisAboveTokens(value));
             }
         });
         for (Intent intent : intents) {
@@ -62,10 +66,17 @@ final class BackupContents {
         }
     }
 
-    private static BackupInfo read(NodeFiles files, Path file, Visitor visitor) {
+    private BackupInfo read(Visitor visitor) {
         try (BackupReader reader = BackupReader.open(files, file)) {
-            return reader.read(block -> block.forEach(visitor::entry));
+            BackupInfo found = reader.read(block -> block.forEach(visitor::entry));
+            millisAboveTokens = Math.max(millisAboveTokens, reader.latestMillis() + 1);
+            return found;
         }
+    }
+
+    /** A time that gives larger fencing tokens than all before the backup. */
+    long millisAboveTokens() {
+        return millisAboveTokens;
     }
 
     BackupInfo info() {
@@ -75,7 +86,7 @@ final class BackupContents {
     /** A key that was changed during the export may be there twice, with the same value. */
     void forEach(Visitor visitor) {
 
-        BackupInfo again = read(files, file, (key, value, expiresAtMillis) -> {
+        BackupInfo again = read((key, value, expiresAtMillis) -> {
             if (!unfinished.containsKey(UnsafeBytes.wrap(key)) && !ReservedKeys.isSystem(key)) {
                 visitor.entry(key, value, expiresAtMillis);
             }

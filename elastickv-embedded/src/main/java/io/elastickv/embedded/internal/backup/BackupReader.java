@@ -32,6 +32,7 @@ final class BackupReader implements AutoCloseable {
     private final long size;
     private final CRC32C crc = new CRC32C();
     private long position;
+    private long latestMillis;
 
     private BackupReader(Path path, NodeFile file, long size) {
         this.path = path;
@@ -101,6 +102,11 @@ final class BackupReader implements AutoCloseable {
             payloadBytes += block.payloadBytes();
             blocks.accept(content);
         }
+    }
+
+    /** The time of the shard that was furthest ahead; known after {@link #read}. */
+    long latestMillis() {
+        return latestMillis;
     }
 
     private Header readHeader() {
@@ -177,6 +183,7 @@ final class BackupReader implements AutoCloseable {
         Set<Integer> seen = new HashSet<>();
         for (int i = 0; i < shards; i++) {
             ShardCut cut = BackupFormat.cut(end);
+            latestMillis = Math.max(latestMillis, cut.logTimeMillis());
             Counts counted = counts.getOrDefault(cut.shard(), new Counts());
             if (!seen.add(cut.shard()) || cut.blocks() != counted.blocks || cut.entries() != counted.entries) {
                 throw damaged(

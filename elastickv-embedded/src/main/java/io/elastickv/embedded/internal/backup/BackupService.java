@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.backup;
 
-import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.BackupInfo;
 import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
@@ -8,10 +7,12 @@ import io.elastickv.api.ImportMode;
 import io.elastickv.api.ImportResult;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.routing.Store;
 import io.elastickv.embedded.internal.transport.NodeRpc;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -53,7 +54,8 @@ public final class BackupService implements Backups, AutoCloseable {
             NodeRpc rpc,
             Supplier<@Nullable RouteTable> routes,
             Supplier<String> clusterId,
-            AsyncKeyValueStore store,
+            Store store,
+            ClusterVersion version,
             IntFunction<@Nullable ExportableShard> shards,
             @Nullable Path dataDirectory,
             LongSupplier wallMillis) {}
@@ -119,7 +121,9 @@ public final class BackupService implements Backups, AutoCloseable {
     public ImportResult importFrom(Path file, ImportMode mode, Duration timeout) {
         Objects.requireNonNull(file, "file");
         Objects.requireNonNull(mode, "mode");
-        return new Importer(files, node.store, () -> closed).run(file.toAbsolutePath(), mode, deadline(timeout));
+        TokenFloor tokens = new TokenFloor(node.store, node.version, node.wallMillis);
+        return new Importer(files, node.store.async(), tokens, () -> closed)
+                .run(file.toAbsolutePath(), mode, deadline(timeout));
     }
 
     @Override

@@ -46,6 +46,7 @@ final class Importer {
 
     private final NodeFiles files;
     private final AsyncKeyValueStore store;
+    private final TokenFloor tokens;
     private final BooleanSupplier nodeClosed;
 
     private record Entry(Bytes key, Bytes value, long expiresAtMillis) {
@@ -63,7 +64,8 @@ final class Importer {
         }
     }
 
-    Importer(NodeFiles files, AsyncKeyValueStore store, BooleanSupplier nodeClosed) {
+    Importer(NodeFiles files, AsyncKeyValueStore store, TokenFloor tokens, BooleanSupplier nodeClosed) {
+        this.tokens = tokens;
         this.files = files;
         this.store = store;
         this.nodeClosed = nodeClosed;
@@ -83,6 +85,7 @@ final class Importer {
         if (mode == ImportMode.INTO_EMPTY) {
             checkEmpty(deadlineNanos);
         }
+        tokens.raise(contents.millisAboveTokens(), deadlineNanos);
         RepeatedWrites writes = new RepeatedWrites(store, deadlineNanos, nodeClosed);
         try {
             Map<Integer, List<Entry>> bySlot = new LinkedHashMap<>();

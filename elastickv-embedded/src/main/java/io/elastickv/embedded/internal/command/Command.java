@@ -262,10 +262,10 @@ public sealed interface Command extends Encodable {
     }
 
     /** The commands on a shard as a whole. */
-    sealed interface OnShard extends Command permits OwnershipCommand {}
+    sealed interface OnShard extends Command permits OwnershipCommand, LossMarker {}
 
     /** The commands of watches, locks and transactions, which name their slot. */
-    sealed interface OnSlot extends Command permits TransactionCommand, LeaseCommand, WatchCommand {
+    sealed interface OnSlot extends Command permits TransactionCommand, LeaseCommand, WatchCommand, RestoreMarker {
         int slot();
     }
 
@@ -492,6 +492,8 @@ public sealed interface Command extends Encodable {
             case 44 -> new TransactionCommand.Forget(TransactionId.read(in));
             case 45 -> LeaseCommand.read(in);
             case 46 -> new WatchCommand(Fields.slot(in), KeySelector.read(in));
+            case 47 -> new LossMarker(in.getZigzag());
+            case 48 -> new RestoreMarker(Fields.slot(in), in.getZigzag());
             default -> throw new MalformedMessageException("command of type " + type);
         };
     }

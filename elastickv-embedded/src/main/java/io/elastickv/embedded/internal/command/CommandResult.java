@@ -297,6 +297,19 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
+    /** The command has taken effect from its slot up to this one. */
+    record Covered(int lastSlot) implements CommandResult {
+        @Override
+        public int type() {
+            return 43;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putVarint(lastSlot);
+        }
+    }
+
     /** Reads type and body. */
     static CommandResult read(ByteReader in) {
         int type = in.getByte();
@@ -320,6 +333,7 @@ public sealed interface CommandResult extends Encodable {
             case 40 -> new Blocked(Blocker.read(in));
             case 41 -> new Decided(in.getBoolean(), in.getBoolean(), in.getVarint());
             case 42 -> new Leased(in.getZigzag());
+            case 43 -> new Covered(Fields.slot(in));
             default -> throw new MalformedMessageException("result of type " + type);
         };
     }

@@ -159,7 +159,8 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 channel.rpc(),
                 router::table,
                 membership::clusterId,
-                store.async(),
+                store,
+                version,
                 groups::exportable,
                 config.storage().dataDirectory(),
                 config.wallMillis()));

@@ -429,7 +429,9 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             }
             if (recoversMemory && !core.memoryLost()) {
                 recoversMemory = false;
-                LOG.info("{}: has recovered what it may have lost with its memory", GroupName.of(groupId));
+                if (core.role() != Role.LEADER) {
+                    LOG.info("{}: has recovered what it may have lost with its memory", GroupName.of(groupId));
+                }
                 writes.addMemoryRecovered(batch);
             }
             if (applying.some()) {

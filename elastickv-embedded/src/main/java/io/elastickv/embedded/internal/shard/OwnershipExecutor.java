@@ -3,18 +3,21 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.LossMarker;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.RestoreMarker;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the commands that change slot ownership: split, give and absorb. Each gives the machine another state. For
- * the apply thread, if nothing else is said.
+ * Applies the commands that change slot ownership (split, give and absorb) or where versions go on. Each gives the
+ * machine another state. For the apply thread, if nothing else is said.
  */
 final class OwnershipExecutor {
 
@@ -56,7 +59,7 @@ final class OwnershipExecutor {
      * Executes the command at {@code index}.
      *
      * @param now the log's time
-     * @return null if it is one that leaves the slots alone: then nothing was done
+     * @return null if it is none of these: then nothing was done
      */
     @Nullable
     CommandResult execute(AppliedState present, long index, long now, Command command) {
@@ -77,6 +80,13 @@ final class OwnershipExecutor {
         }
         if (command instanceof OwnershipCommand.RaiseEpoch raise) {
             return raiseEpoch(present, raise);
+        }
+        if (command instanceof LossMarker loss) {
+            raiseVersions(present, index, now, loss.millis()).system.feeds.restart();
+            return DONE;
+        }
+        if (command instanceof RestoreMarker restore) {
+            return restore(present, index, now, restore);
         }
         return null;
     }
@@ -220,6 +230,27 @@ final class OwnershipExecutor {
                 present.given));
         host.ownerChanged(machine);
         return DONE;
+    }
+
+    private CommandResult restore(AppliedState present, long index, long now, RestoreMarker restore) {
+        if (!present.owned.contains(restore.slot())) {
+            return new CommandResult.WrongShard(present.epoch);
+        }
+        if (restore.millis() > now) {
+            raiseVersions(present, index, now, restore.millis());
+        }
+        return new CommandResult.Covered(present.owned.endOfRun(restore.slot()));
+    }
+
+    /** No log has an entry each microsecond, so a time in those is above all versions that were given before it. */
+    private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
+        long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);
+        AppliedState next = new AppliedState(
+                present.epoch, present.owned, present.store, present.sessions, meter, offset, present.given);
+        next.arriving = present.arriving;
+        next.system.entries.begin(index + offset, now);
+        machine.replaceState(next);
+        return next;
     }
 
     private CommandResult drop(AppliedState present, OwnershipCommand.DropSlots drop) {

@@ -52,7 +52,7 @@ final class Feed {
                 if (history == null || history.untilMillis - nowMillis < RETENTION_MILLIS - RENEWAL_MILLIS) {
                     return UNWATCHED;
                 }
-                // A cursor is ahead of its shard after an operator has gone on without a lost majority.
+                // A cursor is ahead of its shard that was started from old copies of its directories.
                 if (from.compareTo(history.floor) < 0 || from.version() > version) {
                     return new Changes(Changes.Status.TOO_OLD, List.of());
                 }

@@ -203,7 +203,7 @@ public final class Feeds {
         recount();
     }
 
-    /** All keys are about to be deleted at once, of which watches are told by a reset. */
+    /** Resets all watches: their keys change in a way that no history tells. */
     public void restart() {
         histories().forEach(history -> history.restartAt(ChangePosition.after(entries.version())));
         bytes = 0;

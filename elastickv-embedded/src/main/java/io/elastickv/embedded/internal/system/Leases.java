@@ -28,6 +28,11 @@ public final class Leases {
         return ReservedKeys.system(ReservedKeys.QUEUE, KeySlot.of(name), name);
     }
 
+    /** The earliest time that gives a larger token than this stored queue has given. */
+    public static long millisAboveTokens(byte[] queue) {
+        return SystemEntries.decode(queue, TicketQueue::read).millisAboveTokens();
+    }
+
     private TicketQueue load(byte[] key) {
         TicketQueue queue = entries.find(key, TicketQueue::read);
         return queue == null ? new TicketQueue() : queue;
@@ -41,7 +46,7 @@ public final class Leases {
         long now = entries.now();
         TicketQueue queue = load(key);
         Map<Long, Long> removed = queue.holders();
-        long token = queue.apply(command.action(), command.ticket(), now);
+        long token = queue.apply(command.action(), command.ticket(), now, entries.version());
         Set<Long> after = queue.holders().keySet();
         removed.keySet().removeAll(after);
         // A transaction that has checked a fence keeps its holder in place until it is decided.

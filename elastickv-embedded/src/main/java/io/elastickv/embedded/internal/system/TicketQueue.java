@@ -42,7 +42,7 @@ final class TicketQueue implements Writable {
     }
 
     /** Returns the token of the ticket afterwards, or what stands for none. */
-    long apply(LeaseCommand.Action action, Ticket ticket, long now) {
+    long apply(LeaseCommand.Action action, Ticket ticket, long now, long version) {
         places.removeIf(place -> place.untilMillis <= now
                 || (action == LeaseCommand.Action.RELEASE && place.ticket.id() == ticket.id()));
         places.replaceAll(place -> place.ticket.id() == ticket.id()
@@ -59,20 +59,20 @@ final class TicketQueue implements Writable {
                 places.add(new Place(ticket, now + ticket.leaseMillis(), Ticket.WAITING));
             }
         }
-        grant(now);
+        grant(Math.max(now * TOKENS_PER_MILLI, version));
         if (action == LeaseCommand.Action.TRY) {
             places.removeIf(place -> place.ticket.id() == ticket.id() && place.token == Ticket.WAITING);
         }
         return find(ticket.id()).map(Place::token).orElse(refusal);
     }
 
-    private void grant(long now) {
+    private void grant(long leastToken) {
         long taken = 0;
         for (int i = 0; i < places.size(); i++) {
             Place place = places.get(i);
             taken += place.ticket.permits();
             if (place.token == Ticket.WAITING && taken <= place.ticket.capacity()) {
-                lastToken = Math.max(lastToken + 1, now * TOKENS_PER_MILLI);
+                lastToken = Math.max(lastToken + 1, leastToken);
                 places.set(i, new Place(place.ticket, place.untilMillis, lastToken));
             }
         }
@@ -95,6 +95,11 @@ final class TicketQueue implements Writable {
     long obsoleteAtMillis() {
         return places.stream()
                 .mapToLong(place -> place.untilMillis + ABANDONED_MILLIS)
-                .reduce(lastToken / TOKENS_PER_MILLI + 1, Math::max);
+                .reduce(millisAboveTokens(), Math::max);
+    }
+
+    /** The earliest time that gives a larger token than all so far. */
+    long millisAboveTokens() {
+        return lastToken / TOKENS_PER_MILLI + 1;
     }
 }

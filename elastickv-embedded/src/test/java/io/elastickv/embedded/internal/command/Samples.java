@@ -25,7 +25,9 @@ final class Samples {
                 new TransactionCommand.Finish(ID, 5, true),
                 new TransactionCommand.Forget(ID),
                 new LeaseCommand(5, b("l"), LeaseCommand.Action.RENEW, new Ticket(1, 2, 3, 4, "n")),
-                new WatchCommand(5, new KeySelector(b("p"), false)));
+                new WatchCommand(5, new KeySelector(b("p"), false)),
+                new LossMarker(1),
+                new RestoreMarker(5, 1));
     }
 
     static byte[] b(String text) {
@@ -147,7 +149,8 @@ final class Samples {
                 new CommandResult.ShardSplit(70_000),
                 new CommandResult.Blocked(new Blocker(ID, 5, false)),
                 new CommandResult.Decided(true, false, 9),
-                new CommandResult.Leased(-2));
+                new CommandResult.Leased(-2),
+                new CommandResult.Covered(300));
     }
 
     static List<Query> queries() {

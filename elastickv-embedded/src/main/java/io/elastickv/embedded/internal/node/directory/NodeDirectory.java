@@ -346,6 +346,11 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         lastSaved = replicas;
     }
 
+    /** The latest cluster version that this directory has seen active. */
+    public synchronized int requiredVersion() {
+        return savedVersion;
+    }
+
     /**
      * From now on a library that does not understand this cluster version refuses the directory, and says what to do.
      * Otherwise it would stop at the first command that it does not know, and name only its type.

@@ -9,6 +9,8 @@ import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotFetcher;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotServer;
+import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
@@ -122,6 +124,12 @@ public final class NodeCheckpoints {
         warn();
     }
 
+    /** One that goes on alone waits for nobody. */
+    private static boolean isAlone(ReplicaGroup group) {
+        Configuration logged = group.lastConfiguration();
+        return logged != null && logged.voters().size() == 1;
+    }
+
     private void warn() {
         long now = System.nanoTime();
         if (now - warnAtNanos < 0 || !log.memoryLost()) {
@@ -130,7 +138,7 @@ public final class NodeCheckpoints {
         warnAtNanos = now + WARN_NANOS;
         List<String> waiting = shards.values().stream()
                 .map(ShardHost::group)
-                .filter(group -> group.status().memoryLost())
+                .filter(group -> group.status().memoryLost() && !isAlone(group))
                 .map(group -> GroupName.of(group.groupId()))
                 .sorted()
                 .toList();

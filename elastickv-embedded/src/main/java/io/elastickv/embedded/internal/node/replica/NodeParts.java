@@ -1,5 +1,9 @@
 package io.elastickv.embedded.internal.node.replica;
 
+import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.LossMarker;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
@@ -20,6 +24,7 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -84,6 +89,7 @@ public record NodeParts(
                 System.nanoTime(),
                 config.wallMillis().getAsLong(),
                 new SplittableRandom());
+        core.markLosses(this::lossMarker);
         ReplicaGroup group = new ReplicaGroup(
                 loopOf.apply(id),
                 core,
@@ -100,6 +106,13 @@ public record NodeParts(
         }
         return new ShardHost(
                 request, frames, group, machine, own, new ShardEndpoint(group, machine, threads.readers()));
+    }
+
+    /** By the directory, since the catalog may have no leader either. */
+    private Optional<byte[]> lossMarker(long wallMillis) {
+        return directory.requiredVersion() < ClusterVersion.SECOND
+                ? Optional.empty()
+                : Optional.of(CommandCodec.encode(Envelope.of(new LossMarker(wallMillis))));
     }
 
     private RaftConfig raftConfig(String memberId, ShardBirth birth, int replicasHere) {

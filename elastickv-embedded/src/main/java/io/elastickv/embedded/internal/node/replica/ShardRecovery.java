@@ -143,7 +143,7 @@ public final class ShardRecovery {
     /**
      * Makes {@code alone} the only member of a group, from the end of the log here on: whatever it has is committed
      * when it leads. Nobody has agreed to that, so the former members must never hear it: it needs another identity
-     * than it had.
+     * than it had. It counts as having lost its memory, so that its first term marks the loss.
      */
     static void goOnAlone(int group, NodeLog log, Configuration alone) {
         GroupLog present = log.group(group);
@@ -151,7 +151,8 @@ public final class ShardRecovery {
         Waiting entry = new Waiting();
         entry.batch
                 .add(group, new HardState(term, alone.voters().get(0)))
-                .add(group, new LogEntry(present.lastIndex() + 1, term, EntryKind.CONFIGURATION, alone.encode()));
+                .add(group, new LogEntry(present.lastIndex() + 1, term, EntryKind.CONFIGURATION, alone.encode()))
+                .addMemoryLost(group, term);
         submit(group, log, entry);
     }
 

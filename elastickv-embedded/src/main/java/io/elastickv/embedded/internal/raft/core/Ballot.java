@@ -59,8 +59,13 @@ final class Ballot {
 
     /** Whether every voter has voted for the candidate, or a majority that remembers everything that it may lack. */
     boolean isComplete(long lastTerm) {
+        return votes().size() == members.voters() || remembersAll(lastTerm);
+    }
+
+    /** Whether the votes prove that the candidate has all that was ever committed. */
+    boolean remembersAll(long lastTerm) {
         List<Vote> votes = votes();
-        return votes.size() == members.voters() || votes.stream().allMatch(vote -> isRemembered(vote, lastTerm, votes));
+        return votes.stream().allMatch(vote -> isRemembered(vote, lastTerm, votes));
     }
 
     /** Whether it does not matter what a voter has forgotten. */

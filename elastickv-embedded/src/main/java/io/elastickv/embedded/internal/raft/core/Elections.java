@@ -93,7 +93,9 @@ final class Elections {
     }
 
     private boolean mayVote() {
-        return !s.loss.isLost() || s.loss.accepted() || s.rules.votesWithoutMemory();
+        // The only voter has nobody to recover from: what is left is all there is.
+        boolean alone = s.members.voters() == 1 && s.members.selfVotes();
+        return !s.loss.isLost() || alone || s.loss.accepted() || s.rules.votesWithoutMemory();
     }
 
     /** Nothing was heard of a leader for too long. */
@@ -138,7 +140,7 @@ final class Elections {
         if (!s.isAtBirth() || !s.config.self().equals(s.election.votedFor()) || !mayCampaign()) {
             return false;
         }
-        lead();
+        lead(false);
         return true;
     }
 
@@ -196,7 +198,7 @@ final class Elections {
     private void countVote(String voter, long forgottenUpToTerm) {
         s.election.ballot().grant(voter, forgottenUpToTerm);
         if (s.election.ballot().elects(s.log.lastTerm())) {
-            lead();
+            lead(!s.election.ballot().remembersAll(s.log.lastTerm()));
         }
     }
 
@@ -205,9 +207,9 @@ final class Elections {
         return s.rules.votesWithoutMemory() ? 0 : s.loss.upToTerm();
     }
 
-    private void lead() {
+    private void lead(boolean afterLoss) {
         s.election.become(Role.LEADER, s.config.self());
-        leader.begin();
+        leader.begin(afterLoss);
     }
 
     /** Ongaro, 4.2.3 and 6.2: who has a live leader, or is one, does not help to depose it. */

@@ -6,6 +6,8 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.ReadIndexRequest;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.RecoverUpTo;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.TimeoutNow;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** What a leader decides: what enters the log, what is committed, who is a member, and who leads next. */
@@ -22,6 +24,7 @@ final class Leader {
     private static final int RESERVED_PART = 8;
 
     private final CoreState s;
+    private LongFunction<Optional<byte[]>> lossMarker = wallMillis -> Optional.empty();
 
     private long termStartIndex;
     private long uncommittedBytes;
@@ -34,14 +37,19 @@ final class Leader {
     }
 
     /** Opens the term that was won. */
-    void begin() {
+    void begin(boolean afterLoss) {
         s.reads.beginTerm();
         transferTarget = null;
         uncommittedBytes = 0;
         termStartIndex = s.log.lastIndex() + 1;
         s.lease.begin(s.nowNanos);
         s.replication.begin(s.election.term(), termStartIndex, s.nowNanos);
-        appendOwn(EntryKind.NOOP, NO_PAYLOAD);
+        Optional<byte[]> marker = afterLoss ? lossMarker.apply(s.wallMillis) : Optional.empty();
+        appendOwn(marker.isPresent() ? EntryKind.COMMAND : EntryKind.NOOP, marker.orElse(NO_PAYLOAD));
+    }
+
+    void markLosses(LongFunction<Optional<byte[]>> marker) {
+        lossMarker = marker;
     }
 
     void end() {

@@ -54,14 +54,6 @@ final class LostMemory {
         s = state;
         this.follower = follower;
         context = firstContext;
-        giveUpIfAlone();
-    }
-
-    /** Nobody else knows anything: what is left is all there is. */
-    private void giveUpIfAlone() {
-        if (s.members.voters() == 1 && s.members.selfVotes()) {
-            s.remember();
-        }
     }
 
     boolean isLost() {

@@ -5,6 +5,8 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.Quiesce;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.LongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -161,6 +163,16 @@ public final class RaftCore {
      */
     public void allowQuiescence() {
         quiescence.allow();
+    }
+
+    /**
+     * Has a term that may lack committed entries of earlier ones, after a loss was accepted, begin with a command in
+     * the place of its no-op: so the state machine hears of the loss before anything else (ADR 0033).
+     *
+     * @param marker makes the command from the wall clock; empty if not all members would understand it
+     */
+    public void markLosses(LongFunction<Optional<byte[]>> marker) {
+        leader.markLosses(marker);
     }
 
     /** The group is in use: heartbeats and election timers run for an election timeout at least. Events imply it. */
