@@ -13,7 +13,9 @@ import io.elastickv.api.Expiry;
 import io.elastickv.api.Functions;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.NearCache;
+import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -180,5 +182,21 @@ final class MapsIT extends ServicesFixture {
             node.store().clear();
             await().until(() -> cache.get("k").isEmpty());
         }
+    }
+
+    @Test
+    void keysThatOnlyBeginLikeThoseOfTheSystemAreOrdinary() {
+        byte[] own = ReservedKeys.system(ReservedKeys.INTENT, 77, new byte[4]);
+        List<Bytes> keys = IntStream.range(8, own.length + 3)
+                .filter(length -> length != own.length)
+                .mapToObj(length -> Bytes.copyOf(Arrays.copyOf(own, length)))
+                .toList();
+        keys.forEach(key -> client.store().put(key, key));
+        splitAndMergeAt(Bytes.copyOf(own));
+
+        assertThat(client.store().keys()).containsAll(keys);
+        assertThat(client.store().deleteAll(keys)).isEqualTo(keys.size());
+        assertThatThrownBy(() -> client.store().put(Bytes.copyOf(own), b("forged")))
+                .isInstanceOf(InvalidRequestException.class);
     }
 }

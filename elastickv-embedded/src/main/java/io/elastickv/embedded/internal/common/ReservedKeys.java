@@ -6,11 +6,12 @@ import io.elastickv.api.KeySlot;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.zip.CRC32C;
 
 /**
  * The keys that mean something to a shard (ADR 0029). Those of maps are ordinary ones, which it also keeps sorted.
  * System keys hold the state of watches, locks and transactions, and no caller sees them: {@code prefix, kind, "{", a
- * tag of the slot, "}", name}.
+ * tag of the slot, "}", name, CRC32C}. The checksum leaves the other keys with that prefix to the callers.
  */
 public final class ReservedKeys {
     public static final byte FEED = 'f';
@@ -24,6 +25,7 @@ public final class ReservedKeys {
     private static final byte[] MAP = MAP_TEXT.getBytes(UTF_8);
     private static final byte[] SYSTEM = HexFormat.of().parseHex("ffe7656b769c01d3");
     private static final int TAG_BYTES = 5;
+    private static final int NAME_OFFSET = SYSTEM.length + 1 + TAG_BYTES;
 
     private ReservedKeys() {}
 
@@ -53,7 +55,15 @@ public final class ReservedKeys {
     }
 
     public static boolean isSystem(byte[] key) {
-        return startsWith(key, SYSTEM);
+        return startsWith(key, SYSTEM)
+                && key.length >= NAME_OFFSET + Integer.BYTES
+                && ByteBuffer.wrap(key).getInt(key.length - Integer.BYTES) == checksum(key);
+    }
+
+    private static int checksum(byte[] key) {
+        CRC32C crc = new CRC32C();
+        crc.update(key, 0, key.length - Integer.BYTES);
+        return (int) crc.getValue();
     }
 
     public static byte[] systemPrefix(byte kind) {
@@ -61,12 +71,12 @@ public final class ReservedKeys {
     }
 
     public static byte[] system(byte kind, int slot, byte[] name) {
-        return ByteBuffer.allocate(SYSTEM.length + 1 + TAG_BYTES + name.length)
+        ByteBuffer key = ByteBuffer.allocate(NAME_OFFSET + name.length + Integer.BYTES)
                 .put(SYSTEM)
                 .put(kind)
                 .put(Tags.OF_SLOT[slot])
-                .put(name)
-                .array();
+                .put(name);
+        return key.putInt(checksum(key.array())).array();
     }
 
     public static byte kindOf(byte[] systemKey) {
@@ -74,7 +84,7 @@ public final class ReservedKeys {
     }
 
     public static ByteBuffer nameOf(byte[] systemKey) {
-        return ByteBuffer.wrap(systemKey).position(SYSTEM.length + 1 + TAG_BYTES);
+        return ByteBuffer.wrap(systemKey).position(NAME_OFFSET).limit(systemKey.length - Integer.BYTES);
     }
 
     public static boolean startsWith(byte[] key, byte[] prefix) {

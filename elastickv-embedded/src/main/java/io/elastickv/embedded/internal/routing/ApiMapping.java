@@ -112,7 +112,7 @@ public final class ApiMapping {
                     "key length = " + bytes.length + " bytes: must be within 1-" + Limits.MAX_KEY_BYTES);
         }
         if (ReservedKeys.isSystem(bytes)) {
-            throw invalid("key: its first eight bytes are reserved for the state of locks and transactions");
+            throw invalid("key: it is that of a lock, watch or transaction, which only the store itself writes");
         }
         return bytes;
     }

@@ -77,7 +77,8 @@ final class History {
     }
 
     private static int sizeOf(byte[] changeKey) {
-        return OVERHEAD_BYTES + ByteBuffer.wrap(changeKey).getInt(changeKey.length - Integer.BYTES);
+        ByteBuffer name = ReservedKeys.nameOf(changeKey);
+        return OVERHEAD_BYTES + name.getInt(name.limit() - Integer.BYTES);
     }
 
     void append(int slot, KeyChange change) {
