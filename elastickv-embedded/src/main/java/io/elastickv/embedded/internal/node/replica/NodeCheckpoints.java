@@ -127,7 +127,10 @@ public final class NodeCheckpoints {
     /** One that goes on alone waits for nobody. */
     private static boolean isAlone(ReplicaGroup group) {
         Configuration logged = group.lastConfiguration();
-        return logged != null && logged.voters().size() == 1;
+        return (logged != null ? logged : group.status().committedConfiguration())
+                        .voters()
+                        .size()
+                == 1;
     }
 
     private void warn() {
