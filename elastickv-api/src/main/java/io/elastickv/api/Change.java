@@ -21,11 +21,12 @@ public record Change<K, V>(
         DELETE,
         /** The key has expired. */
         EXPIRE,
-        /** Changes are missing: forget all. The present state follows as {@code PUT}s, then {@code SYNCED}. */
-        RESET,
         /**
-         * The state after a {@code RESET} is complete, but for keys that have changed meanwhile, whose changes follow.
+         * Changes are missing: forget all. The present state follows as {@code PUT}s, mixed with the changes that
+         * happen meanwhile, then {@code SYNCED}.
          */
+        RESET,
+        /** The state after a {@code RESET} is complete. */
         SYNCED
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
+import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
@@ -14,13 +15,20 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Watch;
 import io.elastickv.api.WatchCursor;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 final class WatchIT extends ServicesFixture {
@@ -123,6 +131,92 @@ final class WatchIT extends ServicesFixture {
             assertThat(reader.next().kind()).isEqualTo(Change.Kind.SYNCED);
             assertThat(reader.next().value()).isEqualTo(b("change"));
             assertThat(other.next().value()).isEqualTo(b("kept"));
+        }
+    }
+
+    @Test
+    void aStateMayTakeLongerThanTheHistoryLastsAndIsCompleteWhenItIsSynced() throws Exception {
+        DistributedMap<Long, Bytes> map = node.map("large", Codecs.int64(), Codecs.bytes());
+        Bytes large = Bytes.copyOf(new byte[64 << 10]);
+        Map<Long, Long> written = new HashMap<>();
+        LongStream.range(0, 1_200).forEach(key -> written.put(key, map.put(key, large)));
+        long[] hot = written.keySet().stream()
+                .filter(key -> cluster.shardOf(map.storeKey(key)) == 1)
+                .mapToLong(key -> key)
+                .toArray();
+
+        Map<Long, Long> mirror = new HashMap<>();
+        try (var reader = new Reader<>(map.watch().withState())) {
+            assertThat(reader.next().kind()).isEqualTo(Change.Kind.RESET);
+            // One write for each four events: 25 MiB in a shard that keeps 16.
+            int events = 0;
+            for (var change = reader.next(); change.kind() != Change.Kind.SYNCED; change = reader.next()) {
+                assertThat(change.kind()).isEqualTo(Change.Kind.PUT);
+                assertThat(change.version()).isGreaterThan(mirror.getOrDefault(change.key(), 0L));
+                mirror.put(change.key(), change.version());
+                if (events++ % 4 == 0) {
+                    long key = hot[events % hot.length];
+                    written.put(key, map.put(key, large));
+                }
+            }
+            assertThat(mirror.keySet()).isEqualTo(written.keySet());
+            while (!mirror.equals(written)) {
+                Change<Long, Bytes> change = reader.next();
+                assertThat(mirror.put(change.key(), change.version())).isLessThan(change.version());
+            }
+        } finally {
+            node.store().clear();
+        }
+    }
+
+    @Test
+    void aKeyThatChangesWhileTheStateIsReadComesBeforeSynced() throws Exception {
+        DistributedMap<String, Long> map = numbers(node, "moving");
+        List<String> keys = IntStream.range(0, 50).mapToObj(i -> "k" + i).toList();
+        keys.forEach(key -> map.put(key, 0L));
+        try (var reader = new Reader<>(map.watch().withState())) {
+            assertThat(reader.next().kind()).isEqualTo(Change.Kind.RESET);
+            Set<String> seen = new HashSet<>(Set.of(reader.next().key()));
+            keys.forEach(key -> map.put(key, 1L));
+            for (var change = reader.next(); change.kind() != Change.Kind.SYNCED; change = reader.next()) {
+                seen.add(change.key());
+            }
+            assertThat(seen).containsExactlyInAnyOrderElementsOf(keys);
+        }
+    }
+
+    @Test
+    void theStateOfAPrefixMayBeLargerThanOneAnswer() throws Exception {
+        IntStream.range(0, 32).forEach(i -> node.store().put(b("{wide}" + i), Bytes.copyOf(new byte[1 << 20])));
+        try (var reader = new Reader<>(client.watchPrefix(b("{wide}")).withState())) {
+            assertThat(reader.next().kind()).isEqualTo(Change.Kind.RESET);
+            for (int i = 0; i < 32; i++) {
+                assertThat(reader.next().kind()).isEqualTo(Change.Kind.PUT);
+            }
+            assertThat(reader.next().kind()).isEqualTo(Change.Kind.SYNCED);
+        } finally {
+            node.store().clear();
+        }
+    }
+
+    @Test
+    void listenersThatBlockHoldUpNoFutureOfAWriter() {
+        DistributedMap<String, Long> map = numbers(node, "blocked");
+        CompletableFuture<Boolean> release = new CompletableFuture<>();
+        Watch<String, Long> watch = map.watch().from(map.watch().now());
+        List<Watch.Registration> listeners = IntStream.range(0, 3_000)
+                .mapToObj(i -> watch.listen(change -> release.join()))
+                .toList();
+        try {
+            for (int round = 0; round < 20; round++) {
+                assertThat(LongStream.range(0, 200)
+                                .mapToObj(i -> map.async().put("k" + i, i))
+                                .toList())
+                        .allSatisfy(put -> assertThat(put).succeedsWithin(Duration.ofSeconds(10)));
+            }
+        } finally {
+            listeners.forEach(Watch.Registration::close);
+            release.complete(true);
         }
     }
 

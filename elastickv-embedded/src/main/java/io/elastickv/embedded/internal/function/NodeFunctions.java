@@ -15,7 +15,6 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.ApiMapping;
-import io.elastickv.embedded.internal.routing.CallbackBatcher;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.Store;
@@ -63,14 +62,14 @@ public final class NodeFunctions implements Functions {
     /**
      * Registers what it answers.
      *
-     * @param threads runs the functions; not the application's, whose thread may be the one that waits
+     * @param threads runs the functions
      */
     public NodeFunctions(String self, Store store, Router router, NodeRpc rpc, Executor threads) {
         this.self = self;
         this.store = store;
         this.router = router;
         this.rpc = rpc;
-        this.queues = new KeyQueues(store.completingOn(new CallbackBatcher(threads)::add));
+        this.queues = new KeyQueues(store.completingOn(threads));
         rpc.register(METHOD_CALL, (from, payload, responder) -> serve(payload, responder));
     }
 

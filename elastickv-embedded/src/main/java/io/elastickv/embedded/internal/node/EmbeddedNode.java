@@ -153,7 +153,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 lifecycle::isOpen,
                 this::tellStatus,
                 this::refuse);
-        this.services = new NodeServices(context, store, membership::clusterId);
+        this.services = new NodeServices(context, store, callbacks, membership::clusterId);
         this.backups = new BackupService(new BackupService.Node(
                 config.name(),
                 channel.rpc(),

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.coordination.NodeCoordination;
 import io.elastickv.embedded.internal.function.NodeFunctions;
 import io.elastickv.embedded.internal.map.MapFormat;
 import io.elastickv.embedded.internal.map.StoreMap;
+import io.elastickv.embedded.internal.node.base.Callbacks;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.core.Role;
@@ -29,18 +30,14 @@ final class NodeServices {
     private final ChangePolls polls;
     private final NodeContext context;
 
-    NodeServices(NodeContext context, Store store, Supplier<String> clusterId) {
+    NodeServices(NodeContext context, Store store, Callbacks callbacks, Supplier<String> clusterId) {
         String self = context.config().name();
         this.context = context;
         this.store = store;
-        this.polls = new ChangePolls(store, clusterId);
+        this.polls = new ChangePolls(store, callbacks.listening(), clusterId);
         this.coordination = new NodeCoordination(self, store, polls);
         this.functions = new NodeFunctions(
-                self,
-                store,
-                context.router(),
-                context.channel().rpc(),
-                context.threads().callbacks());
+                self, store, context.router(), context.channel().rpc(), callbacks.functions());
     }
 
     <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {

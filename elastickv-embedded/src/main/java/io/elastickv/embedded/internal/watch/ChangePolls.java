@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -42,12 +43,19 @@ public final class ChangePolls {
     private record Place(UUID watch, List<CursorRange> ranges) {}
 
     private final Store store;
+    private final Executor listeners;
     private final Supplier<String> clusterId;
     private final Map<Place, List<Receiver>> polls = new HashMap<>();
 
-    public ChangePolls(Store store, Supplier<String> clusterId) {
+    /** @param listeners calls the subscribers */
+    public ChangePolls(Store store, Executor listeners, Supplier<String> clusterId) {
+        this.listeners = listeners;
         this.store = store.withTimeout(POLL_TIMEOUT);
         this.clusterId = clusterId;
+    }
+
+    Executor listeners() {
+        return listeners;
     }
 
     Store store() {

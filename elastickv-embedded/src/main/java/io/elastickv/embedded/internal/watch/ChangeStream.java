@@ -4,7 +4,6 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
-import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.command.CursorRange;
 import io.elastickv.embedded.internal.command.KeyChange;
 import io.elastickv.embedded.internal.command.KeySelector;
@@ -13,7 +12,6 @@ import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.system.Feeds;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -42,6 +40,9 @@ final class ChangeStream<K, V> {
     /** Behind what was delivered. */
     private Cursor cursor;
 
+    /** From a reset until the state is complete. */
+    private @Nullable StateProgress state;
+
     /** Replaced when the answers to all polls under way are of no use any more. */
     private volatile Object round = new Object();
 
@@ -62,12 +63,11 @@ final class ChangeStream<K, V> {
     }
 
     void follow() {
-        List<CursorRange> ranges = cursor.ranges();
-        if (ranges.isEmpty() || isOfAnotherCluster()) {
+        if (cursor.ranges().isEmpty() || isOfAnotherCluster()) {
             reset();
         } else {
             newRound();
-            pollEachShard(ranges.get(0).first(), ranges.get(ranges.size() - 1).last());
+            pollEachShard(0, KeySlot.COUNT - 1);
         }
     }
 
@@ -83,7 +83,10 @@ final class ChangeStream<K, V> {
     }
 
     /** At once: one that does not answer must not hold up the others. */
-    private void pollEachShard(int first, int last) {
+    private void pollEachShard(int from, int to) {
+        List<CursorRange> watched = cursor.ranges();
+        int first = Math.max(from, watched.get(0).first());
+        int last = Math.min(to, watched.get(watched.size() - 1).last());
         for (int slot = first, end; slot <= last; slot = end + 1) {
             end = Math.min(last, polls.store().lastSlotWith(slot));
             poll(slot, end);
@@ -93,11 +96,7 @@ final class ChangeStream<K, V> {
     private void poll(int first, int last) {
         Object asked = round;
         BooleanSupplier wanted = () -> round.equals(asked) && !delivery.isCancelled();
-        Consumer<Changes> take = answer -> delivery.submit(() -> {
-            if (wanted.getAsBoolean()) {
-                take(answer, first, last);
-            }
-        });
+        Consumer<Changes> take = answer -> submit(asked, () -> take(answer, first, last));
         polls.poll(
                 watch,
                 new SlotQuery.Changes(keys, cursor.within(first, last)),
@@ -113,7 +112,7 @@ final class ChangeStream<K, V> {
             reset();
             return;
         }
-        if (System.nanoTime() - roundNanos > REGROUP_NANOS) {
+        if (state == null && System.nanoTime() - roundNanos > REGROUP_NANOS) {
             follow();
             return;
         }
@@ -127,6 +126,7 @@ final class ChangeStream<K, V> {
                 if (part.next().last() == reached) {
                     poll(first, reached);
                 }
+                markIfSynced();
             });
         }
     }
@@ -135,65 +135,94 @@ final class ChangeStream<K, V> {
         cursor = cursor.with(new CursorRange(slots.first(), slots.last(), change.position()));
         Bytes key = UnsafeBytes.wrap(change.key());
         long version = change.position().version();
+        if (state != null) {
+            state.changeDelivered(key);
+        }
         return switch (change.kind()) {
             case PUT -> put(key, UnsafeBytes.wrap(change.value()), version);
-            case DELETE -> new Change<>(Change.Kind.DELETE, decoder.key(key), null, version, cursor);
-            case EXPIRE -> new Change<>(Change.Kind.EXPIRE, decoder.key(key), null, version, cursor);
+            case DELETE -> new Change<>(Change.Kind.DELETE, decoder.key(key), null, version, shownCursor());
+            case EXPIRE -> new Change<>(Change.Kind.EXPIRE, decoder.key(key), null, version, shownCursor());
         };
     }
 
     private Change<K, V> put(Bytes key, Bytes value, long version) {
-        return new Change<>(Change.Kind.PUT, decoder.key(key), decoder.value(key, value), version, cursor);
+        return new Change<>(Change.Kind.PUT, decoder.key(key), decoder.value(key, value), version, shownCursor());
+    }
+
+    /** Until the state is complete it is one that begins with a reset again. */
+    private Cursor shownCursor() {
+        return state == null ? cursor : new Cursor("", cursor.watch(), List.of());
     }
 
     private void mark(Change.Kind kind, Runnable then) {
-        delivery.add(List.of(kind), same -> new Change<>(kind, null, null, 0, cursor), then);
+        delivery.add(List.of(kind), same -> new Change<>(kind, null, null, 0, shownCursor()), then);
     }
 
-    /** Until the state is complete the cursor is one that begins with a reset again. */
     private void reset() {
         newRound();
-        cursor = new Cursor("", cursor.watch(), List.of());
+        StateProgress progress = new StateProgress();
+        state = progress;
         mark(
                 Change.Kind.RESET,
-                () -> insist(
-                        () -> polls.now(polls.store(), keys),
-                        start -> sendState(decoder.wantsState() ? EntryPage.of(keys) : null, start)));
+                () -> insist(this::now, start -> {
+                    cursor = start;
+                    sendState(progress, decoder.wantsState() ? EntryPage.of(keys) : null);
+                }));
     }
 
-    /** What was written after {@code start} is left out: it follows as a change, in its order. */
-    private void sendState(EntryPage.@Nullable Source source, Cursor start) {
+    private CompletableFuture<Cursor> now() {
+        return polls.now(polls.store(), keys);
+    }
+
+    private void sendState(StateProgress progress, EntryPage.@Nullable Source source) {
         if (source == null) {
-            cursor = start;
-            mark(Change.Kind.SYNCED, this::follow);
-            return;
+            pollEachShard(progress.endStep(KeySlot.COUNT), KeySlot.COUNT - 1);
+            markIfSynced();
+        } else if (progress.isStepDue(source.slot())) {
+            pollEachShard(progress.endStep(source.slot()), source.slot() - 1);
+            insist(this::now, later -> {
+                // Of the slots that are still to be read, no earlier change is needed.
+                later.within(source.slot() + 1, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
+                sendState(progress, source);
+            });
+        } else {
+            insist(
+                    () -> source.read(polls.store()),
+                    page -> delivery.add(
+                            progress.select(page, cursor),
+                            entry -> put(
+                                    entry.getKey(),
+                                    entry.getValue().value(),
+                                    entry.getValue().version()),
+                            () -> sendState(progress, page.next())));
         }
-        insist(
-                () -> source.read(polls.store()),
-                page -> delivery.add(
-                        page.entries().entrySet().stream()
-                                .filter(entry -> isBefore(entry, start))
-                                .toList(),
-                        entry -> put(
-                                entry.getKey(),
-                                entry.getValue().value(),
-                                entry.getValue().version()),
-                        () -> sendState(page.next(), start)));
     }
 
-    private static boolean isBefore(Map.Entry<Bytes, VersionedValue> entry, Cursor start) {
-        int slot = KeySlot.of(entry.getKey());
-        return entry.getValue().version()
-                <= start.within(slot, slot).get(0).position().version();
+    private void markIfSynced() {
+        if (state != null && state.isComplete()) {
+            state = null;
+            newRound();
+            mark(Change.Kind.SYNCED, this::follow);
+        }
     }
 
+    /** Calls until it works, or another round has begun. */
     private <T> void insist(Supplier<CompletableFuture<T>> call, Consumer<T> then) {
-        Futures.consume(call.get(), result -> delivery.submit(() -> then.accept(result)), failure -> {
+        Object asked = round;
+        Futures.consume(call.get(), result -> submit(asked, () -> then.accept(result)), failure -> {
             LOG.debug("the state of a watch cannot be read now", failure);
             if (polls.store().hasEnded()) {
                 end(failure);
             } else {
-                polls.store().after(ChangePolls.RETRY_NANOS, () -> delivery.submit(() -> insist(call, then)));
+                polls.store().after(ChangePolls.RETRY_NANOS, () -> submit(asked, () -> insist(call, then)));
+            }
+        });
+    }
+
+    private void submit(Object asked, Runnable task) {
+        delivery.submit(() -> {
+            if (round.equals(asked)) {
+                task.run();
             }
         });
     }

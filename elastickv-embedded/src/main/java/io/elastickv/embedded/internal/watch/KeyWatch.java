@@ -74,7 +74,7 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
 
     @Override
     public void subscribe(Flow.Subscriber<? super Change<K, V>> subscriber) {
-        Delivery<Change<K, V>> delivery = new Delivery<>(store::callback, Objects.requireNonNull(subscriber));
+        Delivery<Change<K, V>> delivery = new Delivery<>(polls.listeners(), Objects.requireNonNull(subscriber));
         try {
             begin(delivery);
         } catch (ElastickvException e) {
@@ -101,7 +101,7 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
 
     @Override
     public Registration listen(Consumer<? super Change<K, V>> listener, Consumer<? super Throwable> onError) {
-        Delivery<Change<K, V>> delivery = new Delivery<>(store::callback, new Flow.Subscriber<Change<K, V>>() {
+        Delivery<Change<K, V>> delivery = new Delivery<>(polls.listeners(), new Flow.Subscriber<Change<K, V>>() {
             @Override
             public void onSubscribe(Flow.Subscription subscription) {
                 subscription.request(Long.MAX_VALUE);

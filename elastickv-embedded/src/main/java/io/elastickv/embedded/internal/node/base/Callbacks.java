@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.embedded.internal.routing.CallbackBatcher;
+import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -16,12 +17,16 @@ public final class Callbacks {
 
     private final Executor executor;
     private final CallbackBatcher completing;
+    private final CallbackBatcher listening;
+    private final CallbackBatcher functions;
 
     public Callbacks(NodeConfig config, NodeThreads threads) {
         Executor given = config.calls().callbackExecutor();
         this.chosen = given == null ? null : new CallbackExecutor(config.name(), given, threads.callbacks());
         this.executor = chosen == null ? threads.callbacks() : chosen;
         this.completing = new CallbackBatcher(executor);
+        this.listening = new CallbackBatcher(executor);
+        this.functions = new CallbackBatcher(threads.callbacks());
     }
 
     /** Runs one task after the other. */
@@ -34,9 +39,19 @@ public final class Callbacks {
         return completing;
     }
 
+    /** Calls the subscribers of watches, in batches of their own: no future waits behind a slow one. */
+    public Executor listening() {
+        return listening::add;
+    }
+
+    /** Runs registered functions; not on the application's executor, whose thread may be the one that waits. */
+    public Executor functions() {
+        return functions::add;
+    }
+
     /** Begins to look for what was left undone, every now and then. */
     public void begin(NodeThreads threads) {
-        threads.every(HELP_MILLIS, completing::help);
+        List.of(completing, listening, functions).forEach(batcher -> threads.every(HELP_MILLIS, batcher::help));
         if (chosen != null) {
             threads.every(HELP_MILLIS, chosen::help);
         }
