@@ -51,8 +51,9 @@ public interface Backups {
     BackupInfo verify(Path file);
 
     /**
-     * Shows the keys that begin with {@code prefix}, and their values, as they all were at one moment. It costs an
-     * {@linkplain #exportTo export} of the whole store into a temporary file, and heap for the keys that it shows.
+     * Shows the keys that begin with {@code prefix}, and their values, as they all were at one moment. Writes wait for
+     * a few milliseconds. It needs a temporary file for what it shows, and heap for those keys. Unless they are of a
+     * small map, it reads all of the store, and waits for checkpoints that are being written.
      */
     default void scan(Bytes prefix, Duration timeout, BiConsumer<Bytes, Bytes> visitor) {
         throw new UnsupportedOperationException("scan");

@@ -106,6 +106,12 @@ public interface DistributedMap<K, V> {
     Iterable<Map.Entry<K, V>> entries(K prefix);
 
     /**
+     * All entries as they were at one moment, with all or nothing of each transaction; at the cost of
+     * {@link Backups#scan}.
+     */
+    Map<K, V> snapshot();
+
+    /**
      * A view for code that takes a map. Values are copies, compared with {@code equals}; iterators are weakly
      * consistent.
      */

@@ -16,20 +16,26 @@ import io.elastickv.api.NearCache;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class MapsIT extends ServicesFixture {
     private static Map<String, Long> entries(int count) {
@@ -198,5 +204,31 @@ final class MapsIT extends ServicesFixture {
         assertThat(client.store().deleteAll(keys)).isEqualTo(keys.size());
         assertThatThrownBy(() -> client.store().put(Bytes.copyOf(own), b("forged")))
                 .isInstanceOf(InvalidRequestException.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 300_000})
+    void snapshotsThroughAllNodesAtOnceAreEachOfOneMoment(int valueBytes) {
+        String name = "snapshot" + valueBytes;
+        DistributedMap<Long, Bytes> map = node.map(name, Codecs.int64(), Codecs.bytes());
+        LongStream.range(-40, 0).forEach(key -> map.put(key, Bytes.copyOf(new byte[valueBytes])));
+        AtomicBoolean over = new AtomicBoolean();
+        CompletableFuture<Boolean> writer = inThread(() -> {
+            for (long key = 0; key < 10_000 && !over.get(); key++) {
+                map.put(key, b("v"));
+            }
+            return true;
+        });
+
+        onAllNodes(valueBytes < 100 ? 10 : 1, through -> {
+            Set<Long> keys =
+                    through.map(name, Codecs.int64(), Codecs.bytes()).snapshot().keySet();
+            assertThat(Collections.max(keys))
+                    .as("no write without all before it")
+                    .isEqualTo(keys.size() - 41);
+        });
+        over.set(true);
+        writer.join();
+        map.clear();
     }
 }

@@ -24,7 +24,9 @@ import io.elastickv.embedded.internal.routing.SlotBatch;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -60,9 +62,10 @@ final class TransactionsIT extends ServicesFixture {
                             .stream()
                             .map(VersionedValue::value)))
                     .isEqualTo(400);
-            List<Bytes> scanned = new ArrayList<>();
-            client.backups().scan(accounts.storeKey(""), PATIENCE, (key, value) -> scanned.add(value));
-            assertThat(sum(scanned.stream())).isEqualTo(400);
+            assertThat(accounts.snapshot().values().stream()
+                            .mapToLong(Long::longValue)
+                            .sum())
+                    .isEqualTo(400);
         } while (!transfers.isDone());
         transfers.join();
     }
@@ -131,7 +134,10 @@ final class TransactionsIT extends ServicesFixture {
         TransactionId decided = prepare(2, "finished");
         assertThat(commit(decided, "finished")).isInstanceOf(CommandResult.BatchDone.class);
         Grant held = node.coordination().mutex("restored").acquire();
+        Map<Bytes, Bytes> scanned = new HashMap<>();
         node.backups().exportTo(directory.resolve("backup"), PATIENCE);
+        client.backups().scan(b("finish"), PATIENCE, scanned::put);
+        assertThat(scanned).containsOnlyKeys(b("finished"));
 
         assertThat(client.store().get(b("finished"))).isPresent();
         await().atMost(PATIENCE)

@@ -28,14 +28,22 @@ import java.util.stream.Collectors;
  */
 public final class TransactionWorkload extends Workload {
     private static final int KEYS = 12;
+    private static final String PREFIX = "ekv:map:txn:";
 
     private final AtomicLong numbers = new AtomicLong();
+    private final AtomicLong scans = new AtomicLong();
     private final Queue<Txn> history = new ConcurrentLinkedQueue<>();
 
     public TransactionWorkload(List<ElastickvNode> nodes, long seed) {
         super(nodes, seed);
         repeat(4, (node, random) -> transact(node.store(), keys(random, 3), random.nextInt(1, 4)));
-        repeat(1, (node, random) -> snapshot(node.store(), keys(random, 6)));
+        repeat(1, (node, random) -> {
+            if (random.nextInt(10) == 0) {
+                scan(node, keys(random, KEYS));
+            } else {
+                snapshot(node.store(), keys(random, 6));
+            }
+        });
         repeat(1, (node, random) -> compareAndSet(node.store(), keys(random, 1).get(0)));
     }
 
@@ -43,7 +51,7 @@ public final class TransactionWorkload extends Workload {
         return random.ints(0, KEYS)
                 .distinct()
                 .limit(count)
-                .mapToObj(i -> "txn" + i)
+                .mapToObj(i -> PREFIX + i)
                 .toList();
     }
 
@@ -103,6 +111,17 @@ public final class TransactionWorkload extends Workload {
                                         .map(VersionedValue::value)))));
     }
 
+    private void scan(ElastickvNode node, List<String> all) {
+        long beganNanos = System.nanoTime();
+        Map<String, Long> found = node.map("txn", Codecs.utf8(), Codecs.int64()).snapshot();
+        noteReads(
+                beganNanos,
+                all.stream()
+                        .collect(Collectors.toMap(
+                                key -> key, key -> found.getOrDefault(key.substring(PREFIX.length()), 0L))));
+        scans.incrementAndGet();
+    }
+
     private void compareAndSet(KeyValueStore store, String key) {
         long beganNanos = System.nanoTime();
         Optional<VersionedValue> found = store.get(Bytes.utf8(key));
@@ -133,6 +152,6 @@ public final class TransactionWorkload extends Workload {
     public String toString() {
         return history.stream()
                         .filter(txn -> txn.endedNanos() == SerializabilityChecker.UNKNOWN)
-                        .count() + " of unknown outcome";
+                        .count() + " of unknown outcome, " + scans + " scans";
     }
 }

@@ -66,6 +66,12 @@ final class BackupContents {
         }
     }
 
+    /** What a file needs for the keys with {@code prefix} to be told from it. */
+    static List<byte[]> prefixesFor(byte[] prefix) {
+        return List.of(
+                prefix, ReservedKeys.systemPrefix(ReservedKeys.INTENT), ReservedKeys.systemPrefix(ReservedKeys.COMMIT));
+    }
+
     private BackupInfo read(Visitor visitor) {
         try (BackupReader reader = BackupReader.open(files, file)) {
             BackupInfo found = reader.read(block -> block.forEach(visitor::entry));

@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.backup;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
@@ -45,8 +47,13 @@ final class BackupProtocol {
      * A request.
      *
      * @param argument the lease in ms, or the first block wanted
+     * @param prefix of the keys that are wanted; the rest of the message, from cluster version 2 on
      */
-    record Request(long export, int shard, long argument) {}
+    record Request(long export, int shard, long argument, Bytes prefix) {
+        Request(long export, int shard, long argument) {
+            this(export, shard, argument, Bytes.empty());
+        }
+    }
 
     /** What was asked for is not to be had. */
     record Refusal(long term, @Nullable String leader, String reason) {}
@@ -74,14 +81,19 @@ final class BackupProtocol {
         return ByteWriter.encode(out -> out.putByte(VERSION)
                 .putLong(request.export)
                 .putInt(request.shard)
-                .putLong(request.argument));
+                .putLong(request.argument)
+                .putRaw(UnsafeBytes.array(request.prefix)));
     }
 
     static Request request(ByteBuffer payload) {
         return ByteReader.decode(
                 "a request",
                 payload,
-                in -> new Request(in.expectVersion(VERSION).getLong(), in.getInt(), in.getLong()));
+                in -> new Request(
+                        in.expectVersion(VERSION).getLong(),
+                        in.getInt(),
+                        in.getLong(),
+                        UnsafeBytes.wrap(in.getRest())));
     }
 
     static byte[] encode(Refusal refusal) {

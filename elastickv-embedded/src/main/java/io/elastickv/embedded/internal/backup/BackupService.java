@@ -31,9 +31,12 @@ import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The backups of a node: what its callers ask for, and what other nodes ask of its replicas. Thread-safe. */
 public final class BackupService implements Backups, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupService.class);
 
     /** Two segments of the log: room enough for it to go on while somebody is told that the disk is full. */
     private static final long RESERVE_BYTES = 128L << 20;
@@ -98,11 +101,16 @@ public final class BackupService implements Backups, AutoCloseable {
 
     @Override
     public BackupInfo exportTo(Path file, Duration timeout) {
-        Objects.requireNonNull(file, "file");
+        BackupInfo info = export(Objects.requireNonNull(file, "file").toAbsolutePath(), Bytes.empty(), timeout);
+        LOG.info("exported {} entries of {} shards to {}", info.entries(), info.shards(), file.toAbsolutePath());
+        return info;
+    }
+
+    private BackupInfo export(Path file, Bytes prefix, Duration timeout) {
         long deadlineNanos = deadline(timeout);
         RouteTable first = awaitRoutes(deadlineNanos);
         return new Exporter(new LeaderCalls(node.rpc::call), files, node.wallMillis, System::nanoTime, this::pause)
-                .export(file.toAbsolutePath(), node.clusterId.get(), () -> presentShards(first), deadlineNanos);
+                .export(file, prefix, node.clusterId.get(), () -> presentShards(first), deadlineNanos);
     }
 
     private List<ShardRoute> presentShards(RouteTable first) {
@@ -136,7 +144,7 @@ public final class BackupService implements Backups, AutoCloseable {
         try {
             Path file = Files.createTempDirectory("elastickv-scan-").resolve("export");
             try {
-                exportTo(file, timeout);
+                export(file, node.version.isAtLeast(ClusterVersion.SECOND) ? prefix : Bytes.empty(), timeout);
                 Set<Bytes> shown = new HashSet<>();
                 new BackupContents(files, file).forEach((key, value, expiresAtMillis) -> {
                     if (ReservedKeys.startsWith(key, UnsafeBytes.array(prefix)) && shown.add(UnsafeBytes.wrap(key))) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.backup;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
@@ -65,6 +66,7 @@ final class CutTaker {
 
     private final LeaderCalls calls;
     private final Supplier<List<ShardRoute>> present;
+    private final Bytes prefix;
     private final Pause pause;
     private String problem = "";
 
@@ -72,8 +74,10 @@ final class CutTaker {
      * For the shards that there are.
      *
      * @param present all shards as far as this node knows; asked before each attempt
+     * @param prefix of the keys that are wanted
      */
-    CutTaker(LeaderCalls calls, Supplier<List<ShardRoute>> present, Pause pause) {
+    CutTaker(LeaderCalls calls, Supplier<List<ShardRoute>> present, Bytes prefix, Pause pause) {
+        this.prefix = prefix;
         this.calls = calls;
         this.present = present;
         this.pause = pause;
@@ -123,7 +127,7 @@ final class CutTaker {
                             calls.ask(
                                     leader,
                                     BackupProtocol.METHOD_PREPARE,
-                                    new Request(0, shard.id(), 0),
+                                    new Request(0, shard.id(), 0, prefix),
                                     remaining(deadlineNanos),
                                     BackupProtocol::standing));
                 }
@@ -220,7 +224,7 @@ final class CutTaker {
                 calls.ask(
                         leader,
                         method,
-                        new Request(export, shard.id(), argument),
+                        new Request(export, shard.id(), argument, prefix),
                         timeoutNanos,
                         BackupProtocol::standing)));
         Map<ShardRoute, Standing> granted = new LinkedHashMap<>();

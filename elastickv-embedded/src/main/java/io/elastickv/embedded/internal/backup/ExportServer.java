@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.backup;
 
+import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
@@ -42,6 +43,9 @@ final class ExportServer {
     /** A node that asked whether it could have a shard's state asks again, or takes it, well before. */
     private static final long RESERVED_NANOS = 2_000_000_000L;
 
+    /** Time for a checkpoint to begin between two exports: or scans without a pause would let the log grow for ever. */
+    private static final long REST_NANOS = 250_000_000L;
+
     private static final String SUFFIX = ".spool";
 
     private record Id(long export, int shard) {}
@@ -51,6 +55,9 @@ final class ExportServer {
     private final Map<Id, ShardExport> exports = new ConcurrentHashMap<>();
     /** Until when the states of shards are reserved. */
     private final Map<Integer, Long> reservedNanos = new ConcurrentHashMap<>();
+
+    /** Until when they are left to checkpoints. */
+    private final Map<Integer, Long> restingNanos = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
 
@@ -100,8 +107,8 @@ final class ExportServer {
                 reply.refused("the replica does not lead");
                 return;
             }
-            reservedNanos.put(request.shard(), System.nanoTime() + RESERVED_NANOS);
-            if (shard.busy().getAsBoolean()) {
+            if (shard.excerpt().apply(UnsafeBytes.array(request.prefix())).isEmpty()
+                    && !reserve(request.shard(), shard)) {
                 reply.refused("a checkpoint is being written");
                 return;
             }
@@ -124,13 +131,24 @@ final class ExportServer {
         });
     }
 
+    /** Returns whether the shard's state can be held now. */
+    private boolean reserve(int id, ExportableShard shard) {
+        long now = System.nanoTime();
+        if (now - restingNanos.getOrDefault(id, now) < 0) {
+            return false;
+        }
+        restingNanos.remove(id);
+        reservedNanos.put(id, now + RESERVED_NANOS);
+        return !shard.busy().getAsBoolean();
+    }
+
     private void freeze(String from, ByteBuffer payload, Responder responder) {
         Request request = BackupProtocol.request(payload);
         onLoop(request, responder, shard -> {
             ShardExport.Reply reply = reply(shard.group(), responder);
             Id id = new Id(request.export(), request.shard());
             String name = String.format("%016x-%d", request.export(), request.shard());
-            ShardExport export = new ShardExport(name, shard, desk);
+            ShardExport export = new ShardExport(name, shard, UnsafeBytes.array(request.prefix()), desk);
             if (closed || exports.putIfAbsent(id, export) != null) {
                 reply.refused("the export has begun already");
                 return;
@@ -162,6 +180,10 @@ final class ExportServer {
         ShardExport export = exports.remove(new Id(request.export(), request.shard()));
         if (export != null) {
             export.end("the export was ended by the node that began it");
+            if (export.hasHeldState()) {
+                restingNanos.put(request.shard(), System.nanoTime() + REST_NANOS);
+                reservedNanos.remove(request.shard());
+            }
         }
         responder.reply(new byte[0]);
     }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.api.BackupInfo;
+import io.elastickv.api.Bytes;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Fetched;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
@@ -66,13 +67,15 @@ final class Exporter {
     }
 
     /** See {@link io.elastickv.api.Backups#exportTo}. */
-    BackupInfo export(Path target, String clusterId, Supplier<List<ShardRoute>> shards, long deadlineNanos) {
+    BackupInfo export(
+            Path target, Bytes prefix, String clusterId, Supplier<List<ShardRoute>> shards, long deadlineNanos) {
         BackupWriter.checkAbsent(files, target);
         String problem = "there was no time for it";
         try {
             for (int attempt = 1; attempt <= ATTEMPTS && nanoTime.getAsLong() - deadlineNanos < 0; attempt++) {
                 long cutNanos = Math.min(CUT_NANOS, deadlineNanos - nanoTime.getAsLong());
-                Cut cut = new CutTaker(calls, shards, pause).take(nanoTime.getAsLong() + cutNanos, deadlineNanos);
+                Cut cut =
+                        new CutTaker(calls, shards, prefix, pause).take(nanoTime.getAsLong() + cutNanos, deadlineNanos);
                 try {
                     return fetch(cut, target, clusterId, deadlineNanos);
                 } catch (ExportFailedException e) {
@@ -102,9 +105,7 @@ final class Exporter {
                 left.remove(part);
                 calls.end(part.node(), cut.export(), part.shard());
             }
-            BackupInfo info = writer.commit(cuts);
-            LOG.info("exported {} entries of {} shards to {}", info.entries(), info.shards(), target);
-            return info;
+            return writer.commit(cuts);
         } finally {
             left.forEach(part -> calls.end(part.node(), cut.export(), part.shard()));
         }

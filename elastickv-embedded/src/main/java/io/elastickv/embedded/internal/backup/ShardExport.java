@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.storage.Timed;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -44,6 +45,8 @@ final class ShardExport {
     private final ExportableShard shard;
     private final ReplicaGroup group;
     private final Desk desk;
+    private final byte[] prefix;
+    private final List<byte[]> wanted;
 
     // On the loop.
     private long token;
@@ -53,9 +56,10 @@ final class ShardExport {
     // On the writer.
     private @Nullable Spool spool;
     private EntryBlock.Builder builder = new EntryBlock.Builder();
-    private boolean complete;
 
     private volatile @Nullable CapturedState capture;
+    private volatile boolean copied;
+    private volatile boolean complete;
     private volatile long touchedNanos;
     private volatile @Nullable String ended;
 
@@ -64,7 +68,9 @@ final class ShardExport {
      *
      * @param name for messages and as the name of the file
      */
-    ShardExport(String name, ExportableShard shard, Desk desk) {
+    ShardExport(String name, ExportableShard shard, byte[] prefix, Desk desk) {
+        this.prefix = prefix;
+        this.wanted = BackupContents.prefixesFor(prefix);
         this.name = name;
         this.shard = shard;
         this.group = shard.group();
@@ -84,7 +90,12 @@ final class ShardExport {
 
     /** Whether the replica's state is being held. */
     boolean holdsState() {
-        return capture != null;
+        return capture != null && !copied;
+    }
+
+    /** Whether it has held the replica's state, and written all of it. */
+    boolean hasHeldState() {
+        return complete && !copied;
     }
 
     /** Lets the group stand still, and holds its state; on the loop. */
@@ -100,7 +111,7 @@ final class ShardExport {
                 }
                 CapturedState state;
                 try {
-                    state = shard.capture().get();
+                    state = shard.excerpt().apply(prefix).orElseGet(shard.capture());
                 } catch (RuntimeException e) {
                     group.thaw(freezeToken);
                     reply.refused("the state cannot be held: " + e.getMessage());
@@ -110,6 +121,7 @@ final class ShardExport {
                 token = freezeToken;
                 term = leaderTerm;
                 standing = true;
+                copied = state instanceof MapExcerpt;
                 capture = state;
                 reply.granted(
                         BackupProtocol.encode(new Standing(leaderTerm, index, state.logTimeMillis(), state.slots())));
@@ -216,7 +228,7 @@ final class ShardExport {
             long logTimeMillis = state.logTimeMillis();
             boolean more = state.step(
                     (keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, version, expiresAtMillis) -> {
-                        if (Timed.isExpired(expiresAtMillis, logTimeMillis)) {
+                        if (Timed.isExpired(expiresAtMillis, logTimeMillis) || !isWanted(keyIn, keyOffset, keyLength)) {
                             return;
                         }
                         builder.add(keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, expiresAtMillis);
@@ -241,6 +253,15 @@ final class ShardExport {
             LOG.error("export {} failed", name, e);
             end(String.valueOf(e.getMessage()));
         }
+    }
+
+    private boolean isWanted(byte[] keyIn, int offset, int length) {
+        for (byte[] start : wanted) {
+            if (length >= start.length && Arrays.equals(keyIn, offset, offset + start.length, start, 0, start.length)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Frees all. Any thread; idempotent. */

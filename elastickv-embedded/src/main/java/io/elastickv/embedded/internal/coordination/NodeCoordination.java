@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.coordination;
 
-import io.elastickv.api.Codecs;
 import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedLatch;
 import io.elastickv.api.DistributedMap;
@@ -12,11 +11,8 @@ import io.elastickv.api.Grant;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
-import io.elastickv.embedded.internal.map.MapFormat;
-import io.elastickv.embedded.internal.map.StoreMap;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.Store;
-import io.elastickv.embedded.internal.watch.ChangePolls;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -42,11 +38,11 @@ public final class NodeCoordination {
     private final Map<ThreadLock.Holder, ThreadLock.Hold> holds = new ConcurrentHashMap<>();
     private final Set<Candidacy> candidacies = ConcurrentHashMap.newKeySet();
 
-    public NodeCoordination(String node, Store store, ChangePolls polls) {
+    public NodeCoordination(String node, Store store, DistributedMap<String, Long> latches) {
         this.node = node;
         this.store = store;
         this.tickets = new Tickets(store, node);
-        this.latches = new StoreMap<>(store, polls, new MapFormat<>("ekv.latches", Codecs.utf8(), Codecs.int64()));
+        this.latches = latches;
     }
 
     public Coordination view() {

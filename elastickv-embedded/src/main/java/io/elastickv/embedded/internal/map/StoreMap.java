@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.map;
 
 import io.elastickv.api.AsyncDistributedMap;
+import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Expiry;
@@ -15,6 +16,7 @@ import io.elastickv.embedded.internal.watch.Decoder;
 import io.elastickv.embedded.internal.watch.KeyWatch;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,22 +30,25 @@ import org.jspecify.annotations.Nullable;
 public final class StoreMap<K, V> implements DistributedMap<K, V> {
     private final Store store;
     private final ChangePolls polls;
+    private final Backups backups;
     private final MapFormat<K, V> format;
     private final @Nullable Expiry expiry;
     private final @Nullable SizeBound bound;
 
-    public StoreMap(Store store, ChangePolls polls, MapFormat<K, V> format) {
-        this(store, polls, format, null, null);
+    public StoreMap(Store store, ChangePolls polls, Backups backups, MapFormat<K, V> format) {
+        this(store, polls, backups, format, null, null);
     }
 
     private StoreMap(
             Store store,
             ChangePolls polls,
+            Backups backups,
             MapFormat<K, V> format,
             @Nullable Expiry expiry,
             @Nullable SizeBound bound) {
         this.store = store;
         this.polls = polls;
+        this.backups = backups;
         this.format = format;
         this.expiry = expiry;
         this.bound = bound;
@@ -84,17 +89,18 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
 
     @Override
     public DistributedMap<K, V> withTimeout(Duration timeout) {
-        return new StoreMap<>(store.withTimeout(timeout), polls, format, expiry, bound);
+        return new StoreMap<>(store.withTimeout(timeout), polls, backups, format, expiry, bound);
     }
 
     @Override
     public DistributedMap<K, V> withExpiry(Expiry other) {
-        return new StoreMap<>(store, polls, format, Objects.requireNonNull(other, "expiry"), bound);
+        return new StoreMap<>(store, polls, backups, format, Objects.requireNonNull(other, "expiry"), bound);
     }
 
     @Override
     public DistributedMap<K, V> withMaxSize(long entries) {
-        return new StoreMap<>(store, polls, format, expiry, new SizeBound(store, new AsyncMap<>(this, store), entries));
+        return new StoreMap<>(
+                store, polls, backups, format, expiry, new SizeBound(store, new AsyncMap<>(this, store), entries));
     }
 
     @Override
@@ -201,6 +207,16 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
     public Iterable<Map.Entry<K, V>> entries(K prefix) {
         byte[] encoded = ApiMapping.checkKey(storeKey(prefix));
         return () -> new EntryIterator<>(store, format, encoded);
+    }
+
+    @Override
+    public Map<K, V> snapshot() {
+        Map<K, V> entries = new LinkedHashMap<>();
+        backups.scan(
+                UnsafeBytes.wrap(format.prefix),
+                store.timeout(),
+                (key, value) -> entries.put(format.key(key), format.value(key, value)));
+        return entries;
     }
 
     @Override

@@ -153,7 +153,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 lifecycle::isOpen,
                 this::tellStatus,
                 this::refuse);
-        this.services = new NodeServices(context, store, callbacks, membership::clusterId);
+
         this.backups = new BackupService(new BackupService.Node(
                 config.name(),
                 channel.rpc(),
@@ -164,6 +164,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 groups::exportable,
                 config.storage().dataDirectory(),
                 config.wallMillis()));
+        this.services = new NodeServices(context, store, callbacks, backups, membership::clusterId);
         this.control = new ControlProtocol(
                 config.name(),
                 channel.rpc()::call,

@@ -1,7 +1,9 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
+import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Functions;
 import io.elastickv.api.Watch;
@@ -28,20 +30,22 @@ final class NodeServices {
     final Functions functions;
     private final Store store;
     private final ChangePolls polls;
+    private final Backups backups;
     private final NodeContext context;
 
-    NodeServices(NodeContext context, Store store, Callbacks callbacks, Supplier<String> clusterId) {
+    NodeServices(NodeContext context, Store store, Callbacks callbacks, Backups backups, Supplier<String> clusterId) {
         String self = context.config().name();
         this.context = context;
         this.store = store;
+        this.backups = backups;
         this.polls = new ChangePolls(store, callbacks.listening(), clusterId);
-        this.coordination = new NodeCoordination(self, store, polls);
+        this.coordination = new NodeCoordination(self, store, map("ekv.latches", Codecs.utf8(), Codecs.int64()));
         this.functions = new NodeFunctions(
                 self, store, context.router(), context.channel().rpc(), callbacks.functions());
     }
 
     <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
-        return new StoreMap<>(store, polls, new MapFormat<>(name, keys, values));
+        return new StoreMap<>(store, polls, backups, new MapFormat<>(name, keys, values));
     }
 
     Watch<Bytes, Bytes> watch(Bytes key, boolean exact) {

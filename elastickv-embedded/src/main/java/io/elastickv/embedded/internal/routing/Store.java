@@ -75,6 +75,10 @@ public final class Store {
         return async;
     }
 
+    public Duration timeout() {
+        return Duration.ofNanos(timeoutNanos);
+    }
+
     public Store withTimeout(Duration timeout) {
         return new Store(router, callbacks, Timeouts.nanos(timeout), acrossSlots, requests);
     }

@@ -492,8 +492,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         }
     }
 
-    /** For tests, on the apply thread. */
-    ShardStore store() {
+    /** On the apply thread. */
+    public ShardStore store() {
         return state.store;
     }
 

@@ -2,7 +2,9 @@ package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -86,5 +88,19 @@ public final class KeyIndex {
         OfSlot index = slots.get(slot - firstSlot);
         byte[] key = index == null ? null : after.length == 0 ? index.keys.ceiling(prefix) : index.keys.higher(after);
         return key != null && ReservedKeys.startsWith(key, prefix) ? key : null;
+    }
+
+    /** Up to {@code limit} keys with this prefix, in the order of their slots. */
+    public List<byte[]> keys(int first, int last, byte[] prefix, int limit) {
+        List<byte[]> found = new ArrayList<>();
+        byte[] start = {};
+        for (int slot = first; used && slot <= last; slot++) {
+            for (byte[] key = next(slot, prefix, start);
+                    key != null && found.size() < limit;
+                    key = next(slot, prefix, key)) {
+                found.add(key);
+            }
+        }
+        return found;
     }
 }

@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The system entries of a run of slots, and the command that is being applied to them. */
 public final class SystemEntries {
-    private static final byte[] START = {};
 
     final int firstSlot;
     final int lastSlot;
@@ -84,14 +83,10 @@ public final class SystemEntries {
     /** In the order of their slots. */
     List<byte[]> keys(byte... kinds) {
         List<byte[]> keys = new ArrayList<>();
-        for (byte kind : count() == 0 ? START : kinds) {
-            byte[] prefix = ReservedKeys.systemPrefix(kind);
-            for (int slot = firstSlot; slot <= lastSlot; slot++) {
-                for (byte[] key = store.index().next(slot, prefix, START);
-                        key != null;
-                        key = store.index().next(slot, prefix, key)) {
-                    keys.add(key);
-                }
+        if (count() > 0) {
+            for (byte kind : kinds) {
+                keys.addAll(
+                        store.index().keys(firstSlot, lastSlot, ReservedKeys.systemPrefix(kind), Integer.MAX_VALUE));
             }
         }
         return keys;

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
@@ -75,7 +76,11 @@ class CutTakerTest {
 
     private Cut take() throws Exception {
         long now = System.nanoTime();
-        return new CutTaker(new LeaderCalls(this::call), () -> List.copyOf(shards), millis -> paused += millis)
+        return new CutTaker(
+                        new LeaderCalls(this::call),
+                        () -> List.copyOf(shards),
+                        Bytes.empty(),
+                        millis -> paused += millis)
                 .take(now + SECOND / 5, now + SECOND);
     }
 

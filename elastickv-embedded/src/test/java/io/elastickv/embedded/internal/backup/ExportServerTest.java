@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.backup;
 import static io.elastickv.embedded.internal.raft.ReplicaFixture.append;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Fetched;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,7 +58,9 @@ class ExportServerTest {
     void lead() {
         replica = new ReplicaFixture(directory, "n1", "n2", "n3");
         server = new ExportServer(
-                shard -> shard == SHARD ? new ExportableShard(replica.group, () -> busy, this::capture) : null,
+                shard -> shard == SHARD
+                        ? new ExportableShard(replica.group, () -> busy, this::capture, prefix -> Optional.empty())
+                        : null,
                 new ShardExport.Desk(files, SPOOLS, writerTasks::add, () -> usableBytes, 1000));
         server.register(handlers::put);
         replica.elect();
@@ -329,6 +333,21 @@ class ExportServerTest {
         ask(BackupProtocol.METHOD_PREPARE, 0);
         assertThat(server.claims(SHARD)).as("reserved, though it is busy").isTrue();
         assertThat(server.claims(SHARD + 1)).isFalse();
+    }
+
+    @Test
+    void checkpointsHaveTheirTurnBetweenTwoExports() {
+        busy = true;
+        ask(BackupProtocol.METHOD_PREPARE, 0);
+        busy = false;
+        cut();
+        write();
+        ask(BackupProtocol.METHOD_END, 0);
+        assertThat(server.claims(SHARD)).isFalse();
+        await().pollInSameThread().until(() -> {
+            ask(BackupProtocol.METHOD_PREPARE, 0);
+            return server.claims(SHARD);
+        });
     }
 
     @Test

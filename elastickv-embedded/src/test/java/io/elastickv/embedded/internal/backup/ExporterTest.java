@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Fetched;
@@ -92,6 +93,7 @@ class ExporterTest {
                         millis -> aheadNanos += TimeUnit.MILLISECONDS.toNanos(millis))
                 .export(
                         directory.resolve("all"),
+                        Bytes.empty(),
                         "0123456789abcdef0123456789abcdef",
                         this::present,
                         now() + 300 * SECOND);

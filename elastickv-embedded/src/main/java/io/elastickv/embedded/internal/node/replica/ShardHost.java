@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.backup.CheckpointedState;
 import io.elastickv.embedded.internal.backup.ExportableShard;
+import io.elastickv.embedded.internal.backup.MapExcerpt;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.directory.ShardBirth;
@@ -94,7 +95,10 @@ public final class ShardHost {
     /** The replica as exports see it. */
     ExportableShard exportable() {
         return new ExportableShard(
-                group, stateMachine::isCapturing, () -> new CheckpointedState(stateMachine.beginCapture()));
+                group,
+                stateMachine::isCapturing,
+                () -> new CheckpointedState(stateMachine.beginCapture()),
+                prefix -> MapExcerpt.of(stateMachine, prefix));
     }
 
     /** What the replica has to do and how large it is, for a report. Any thread. */

@@ -1,0 +1,74 @@
+package io.elastickv.embedded.internal.backup;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * A copy of a shard's part of a small map. Unlike a capture it costs only what the map holds, and does not take turns
+ * with checkpoints.
+ */
+public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, List<Piece.Entry> entries)
+        implements CapturedState {
+    /** So much is copied within a few milliseconds, for which the loop does nothing else. */
+    private static final int MAX_ENTRIES = 4_000;
+
+    private static final long MAX_BYTES = 2 << 20;
+
+    /**
+     * The entries with this prefix, and those of transactions; on the apply thread. Empty if they are too many, or are
+     * not of a map and so have no index.
+     */
+    public static Optional<CapturedState> of(ShardStateMachine machine, byte[] prefix) {
+        if (!ReservedKeys.isOfMap(prefix)) {
+            return Optional.empty();
+        }
+        ShardStore store = machine.store();
+        List<SlotRange> slots = machine.ownership().slots().ranges();
+        List<byte[]> keys = new ArrayList<>();
+        for (byte[] wanted : BackupContents.prefixesFor(prefix)) {
+            slots.forEach(
+                    range -> keys.addAll(store.index().keys(range.first(), range.last(), wanted, MAX_ENTRIES + 1)));
+        }
+        if (keys.size() > MAX_ENTRIES) {
+            return Optional.empty();
+        }
+        List<Piece.Entry> entries = new ArrayList<>();
+        long bytes = 0;
+        for (byte[] key : keys) {
+            StoredValue entry = Objects.requireNonNull(store.peek(KeySlot.of(key), key));
+            bytes += key.length + entry.value().length;
+            if (bytes > MAX_BYTES) {
+                return Optional.empty();
+            }
+            entries.add(new Piece.Entry(key, entry));
+        }
+        return Optional.of(new MapExcerpt(machine.appliedIndex(), slots, store.logTimeMillis(), entries));
+    }
+
+    @Override
+    public boolean step(EntrySink sink) throws IOException {
+        for (Piece.Entry entry : entries) {
+            byte[] key = entry.key();
+            StoredValue stored = entry.value();
+            byte[] value = stored.value();
+            sink.putEntry(key, 0, key.length, value, 0, value.length, stored.version(), stored.expiresAtMillis());
+        }
+        return false;
+    }
+
+    @Override
+    public void close() {
+        // It holds nothing but heap.
+    }
+}
