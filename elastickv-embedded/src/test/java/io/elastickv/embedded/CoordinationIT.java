@@ -86,6 +86,20 @@ final class CoordinationIT extends ServicesFixture {
     }
 
     @Test
+    void aWriterMayGoOnAsAReader() {
+        FencedReadWriteLock here = node.coordination().readWriteLock("down");
+        FencedLock there = client.coordination().lock("down");
+        here.writeLock().lock();
+        here.readLock().lock();
+        here.writeLock().unlock();
+        assertThatThrownBy(here.writeLock()::unlock).isInstanceOf(IllegalMonitorStateException.class);
+        assertThat(there.tryLock()).isFalse();
+        here.readLock().unlock();
+        assertThat(there.tryLock()).isTrue();
+        there.unlock();
+    }
+
+    @Test
     void aHolderThatIsCutOffLosesItsLockAndTheStoreRefusesItsFence() throws Exception {
         Grant first = cluster.node(2)
                 .coordination()

@@ -15,16 +15,23 @@ import java.util.concurrent.locks.Condition;
 final class ThreadLock implements FencedLock {
     record Holder(String name, Thread thread) {}
 
-    record Hold(Grant grant, int permits, int count) {}
+    /** @param exclusive whether the grant is a writer's, which also covers that thread's read locks */
+    record Hold(Grant grant, boolean exclusive, int reads, int writes) {
+        Hold plus(boolean write, int change) {
+            return new Hold(grant, exclusive, write ? reads : reads + change, write ? writes + change : writes);
+        }
+    }
 
     private final Tickets tickets;
     private final Tickets.Wanted wanted;
+    private final boolean write;
     private final Map<Holder, Hold> holds;
 
     /** @param holds of all locks of the node, so that two objects of one name are one lock */
     ThreadLock(Tickets tickets, Tickets.Wanted wanted, Map<Holder, Hold> holds) {
         this.tickets = tickets;
         this.wanted = wanted;
+        this.write = wanted.permits() == wanted.capacity();
         this.holds = holds;
     }
 
@@ -76,25 +83,25 @@ final class ThreadLock implements FencedLock {
         Hold hold = holds.get(self());
         if (hold == null) {
             Optional<TicketLease> grant = tickets.acquire(wanted, waitNanos);
-            grant.ifPresent(granted -> holds.put(self(), new Hold(granted, wanted.permits(), 1)));
+            grant.ifPresent(granted -> holds.put(self(), new Hold(granted, write, 0, 0).plus(write, 1)));
             return grant.isPresent();
         }
-        if (hold.permits != wanted.permits()) {
+        if (write && !hold.exclusive) {
             throw new IllegalStateException(
-                    "this thread holds the other side of " + wanted.name() + ", and would wait for itself");
+                    "this thread holds the read lock of " + wanted.name() + ", and would wait for itself");
         }
         if (!hold.grant.isHeld()) {
             throw lost();
         }
-        holds.put(self(), new Hold(hold.grant, hold.permits, hold.count + 1));
+        holds.put(self(), hold.plus(write, 1));
         return true;
     }
 
     @Override
     public void unlock() {
         Hold hold = own();
-        if (hold.count > 1) {
-            holds.put(self(), new Hold(hold.grant, hold.permits, hold.count - 1));
+        if (hold.reads + hold.writes > 1) {
+            holds.put(self(), hold.plus(write, -1));
             return;
         }
         holds.remove(self());
@@ -111,7 +118,7 @@ final class ThreadLock implements FencedLock {
     }
 
     private Optional<Hold> hold() {
-        return Optional.ofNullable(holds.get(self())).filter(hold -> hold.permits == wanted.permits());
+        return Optional.ofNullable(holds.get(self())).filter(hold -> (write ? hold.writes : hold.reads) > 0);
     }
 
     private Hold own() {
