@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.workloads.ElectionWorkload;
 import io.elastickv.embedded.workloads.LockWorkload;
+import io.elastickv.embedded.workloads.MirrorWorkload;
 import io.elastickv.embedded.workloads.TransactionWorkload;
 import io.elastickv.embedded.workloads.WatchWorkload;
 import io.elastickv.embedded.workloads.Workload;
@@ -108,6 +109,7 @@ final class ServicesChaosIT {
                         .start()))
                 .toList();
         List<Workload> workloads = List.of(
+                open(new MirrorWorkload(callers, seed)),
                 open(new WatchWorkload(callers, seed)),
                 open(new LockWorkload(callers, seed)),
                 open(new ElectionWorkload(callers, seed)),
