@@ -14,6 +14,7 @@ import io.elastickv.api.ImportMode;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -22,6 +23,7 @@ import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.routing.SlotBatch;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -116,6 +118,60 @@ final class TransactionsIT extends ServicesFixture {
     }
 
     @Test
+    void aKeyThatIsWrittenWithoutAPauseDoesNotStarveATransaction() {
+        AtomicBoolean done = new AtomicBoolean();
+        List<CompletableFuture<Long>> writers = IntStream.range(0, 8)
+                .mapToObj(i -> inThread(() -> {
+                    long count = 0;
+                    for (; !done.get(); count++) {
+                        node.store().increment(b("ekv:map:busy:k"), 1);
+                    }
+                    return count;
+                }))
+                .toList();
+        DistributedMap<String, Long> map = numbers(client, "busy");
+        try {
+            for (int i = 0; i < 20; i++) {
+                AtomicInteger runs = new AtomicInteger();
+                client.store().transact(tx -> {
+                    assertThat(runs.incrementAndGet()).isLessThan(10);
+                    tx.put(
+                            map,
+                            "moved",
+                            tx.get(map, "k").orElse(0L) + tx.get(map, "moved").orElse(0L));
+                    tx.put(map, "k", 0L);
+                    return null;
+                });
+            }
+        } finally {
+            done.set(true);
+        }
+        assertThat(writers.stream().mapToLong(CompletableFuture::join).sum())
+                .isEqualTo(map.get("k").orElseThrow() + map.get("moved").orElseThrow());
+    }
+
+    @Test
+    void onlyTheLastValueOfAKeyCountsAgainstTheLimit() {
+        Bytes large = Bytes.copyOf(new byte[1 << 20]);
+        node.store().transact(tx -> {
+            IntStream.range(0, 5).forEach(i -> tx.put(b("rewritten"), large));
+            return null;
+        });
+        assertThat(node.store().delete(b("rewritten"))).isTrue();
+    }
+
+    @Test
+    void aBodyThatOutlastsTheTimeoutIsToldSo() {
+        assertThatThrownBy(() -> node.store().withTimeout(Duration.ofMillis(1)).transact(tx -> {
+                    await().pollDelay(Duration.ofMillis(5)).until(() -> true);
+                    tx.put(b("late"), b(""));
+                    return null;
+                }))
+                .isInstanceOf(UnavailableException.class)
+                .hasMessageContaining("time was up");
+    }
+
+    @Test
     void aBodySeesItsWritesAndWhatItThrowsLeavesNothing() {
         assertThatThrownBy(() -> node.store().transact(tx -> {
                     tx.put(b("own"), b("1"));
@@ -166,7 +222,7 @@ final class TransactionsIT extends ServicesFixture {
     }
 
     private TransactionId prepare(long number, String key) {
-        TransactionId id = new TransactionId(0, number, KeySlot.of(b("primary")), System.currentTimeMillis() + 600_000);
+        TransactionId id = new TransactionId(number, 0, KeySlot.of(b("primary")), System.currentTimeMillis() + 600_000);
         assertThat(send(new TransactionCommand.Prepare(id, KeySlot.of(b(key)), put(key))))
                 .isEqualTo(new CommandResult.BatchDone(true, List.of()));
         return id;

@@ -14,6 +14,16 @@ import io.elastickv.embedded.internal.codec.Writable;
  */
 public record TransactionId(long beganMillis, long random, int primarySlot, long deadlineMillis)
         implements Writable, Comparable<TransactionId> {
+    /**
+     * So many of the lowest bits of {@code random} number the parts of an attempt: its commit, and the locks that it
+     * takes before.
+     */
+    public static final int PART_BITS = 12;
+
+    public boolean isOfSameAttempt(TransactionId other) {
+        return beganMillis == other.beganMillis && random >> PART_BITS == other.random >> PART_BITS;
+    }
+
     @Override
     public int compareTo(TransactionId other) {
         return beganMillis != other.beganMillis

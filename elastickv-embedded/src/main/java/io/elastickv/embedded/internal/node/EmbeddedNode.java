@@ -15,6 +15,7 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NodeMetrics;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.backup.BackupService;
+import io.elastickv.embedded.internal.commit.Coordinators;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.Callbacks;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
@@ -131,8 +132,9 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         // Whoever hears that this node's catalog is old answers with what it knows.
         Throttle asksOthers = new Throttle(this::tellStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
+        Coordinators coordinators = new Coordinators(config.wallMillis());
         this.store = new Store(
-                router, callbacks.completing(), config.calls().requestTimeout(), new Transactions(config.wallMillis()));
+                router, callbacks.completing(), config.calls().requestTimeout(), new Transactions(coordinators));
         this.events = new EventDispatcher(callbacks.executor());
         // What the placement measures must not depend on somebody who sets the machine's clock.
         SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);

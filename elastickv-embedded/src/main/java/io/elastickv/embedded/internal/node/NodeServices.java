@@ -7,6 +7,7 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Functions;
 import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.commit.TwoPhaseCommit;
 import io.elastickv.embedded.internal.coordination.NodeCoordination;
 import io.elastickv.embedded.internal.function.NodeFunctions;
 import io.elastickv.embedded.internal.map.MapFormat;
@@ -16,7 +17,6 @@ import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.routing.Store;
-import io.elastickv.embedded.internal.transaction.Transactions;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import io.elastickv.embedded.internal.watch.Decoder;
 import io.elastickv.embedded.internal.watch.KeyWatch;
@@ -60,7 +60,7 @@ final class NodeServices {
     private void settle(ShardHost host) {
         if (host.group().status().role() == Role.LEADER) {
             host.loop()
-                    .executeUnlessEnded(() -> Transactions.settle(
+                    .executeUnlessEnded(() -> TwoPhaseCommit.settle(
                             store, host.stateMachine().system(), host.group().clockMillis()));
         }
     }

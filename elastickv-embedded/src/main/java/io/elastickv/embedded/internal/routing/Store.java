@@ -10,6 +10,7 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
@@ -90,7 +91,7 @@ public final class Store {
 
     /** For the next step of a call that has begun before. */
     public Store until(long deadlineNanos) {
-        return withTimeout(Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime())));
+        return new Store(router, callbacks, Math.max(0, deadlineNanos - System.nanoTime()), acrossSlots, requests);
     }
 
     /** Completes its futures on event loops: for stages that are short and run none of the application's code. */
@@ -183,6 +184,10 @@ public final class Store {
     }
 
     <T extends @Nullable Object> CompletableFuture<T> future(Call<T> call) {
+        if (timeoutNanos == 0) {
+            return CompletableFuture.failedFuture(new UnavailableException(
+                    "the call's time was up before its next step; its function or body counts too, see withTimeout"));
+        }
         CompletableFuture<T> future = new CompletableFuture<>();
         call.start(requests, deadlineNanos(), new Completion<>() {
             @Override

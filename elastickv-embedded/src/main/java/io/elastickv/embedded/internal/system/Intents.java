@@ -57,6 +57,9 @@ public final class Intents {
 
     void add(TransactionCommand.Prepare prepare) {
         byte[] key = keyOf(prepare.id(), prepare.slot());
+        if (intents.containsKey(new ByteKey(key))) {
+            return;
+        }
         Intent intent = new Intent(prepare, entries.now());
         entries.put(key, intent, 0);
         lock(key, intent);
@@ -94,11 +97,17 @@ public final class Intents {
 
     /** The oldest transaction that keeps a key from being read, or changed; null if none does. */
     public @Nullable Blocker blocker(byte[] key, boolean changes, long nowMillis) {
+        return blocker(key, changes, null, nowMillis);
+    }
+
+    private @Nullable Blocker blocker(byte[] key, boolean changes, @Nullable TransactionId own, long nowMillis) {
         List<KeyLock> held = locks.isEmpty() ? null : locks.get(new ByteKey(key));
         return held == null
                 ? null
                 : oldest(held.stream()
                         .filter(lock -> changes || lock.exclusive)
+                        .filter(lock -> own == null
+                                || !own.isOfSameAttempt(lock.intent.prepared().id()))
                         .map(lock -> lock.intent.asBlocker(nowMillis)));
     }
 
@@ -120,11 +129,16 @@ public final class Intents {
         }
         boolean clears = command instanceof Command.Clear || command instanceof Command.ClearAround;
         Map<ByteKey, Boolean> keys = clears ? Map.of(WaitingWriters.ALL_KEYS, true) : footprintOfAny(command);
+        if (own != null && command instanceof Command.AtomicBatch batch) {
+            // A transaction's get is for an update: it waits as a write does, and then lets readers pass.
+            batch.steps().forEach(step -> keys.put(new ByteKey(step.key()), true));
+        }
         Blocker blocker = oldest(
                 clears
                         ? all(now)
                         : keys.entrySet().stream()
-                                .flatMap(key -> Stream.ofNullable(blocker(key.getKey().bytes, key.getValue(), now))));
+                                .flatMap(key ->
+                                        Stream.ofNullable(blocker(key.getKey().bytes, key.getValue(), own, now))));
         if (blocker == null || own == null || own.compareTo(blocker.transaction()) < 0) {
             keys.forEach((key, changes) -> {
                 if (changes) {

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.commit.SlotBatches;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.Store;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,14 +39,19 @@ final class ReadSet {
         }
     }
 
+    /** Locks keys before they are read; gives whether it has. */
+    interface Locking {
+        CompletableFuture<Boolean> lock(List<Bytes> keys);
+    }
+
     private final Store store;
     private final long deadlineNanos;
-    private final boolean locked;
+    private final @Nullable Locking locking;
     private final Map<Bytes, Read> reads = new LinkedHashMap<>();
 
-    /** @param locked whether it has locked its keys, so that writers wait for it and it must not wait for them */
-    ReadSet(Store store, long deadlineNanos, boolean locked) {
-        this.locked = locked;
+    /** @param locking null for none; otherwise writers wait for it, so it must not wait for them */
+    ReadSet(Store store, long deadlineNanos, @Nullable Locking locking) {
+        this.locking = locking;
         this.store = store;
         this.deadlineNanos = deadlineNanos;
     }
@@ -55,6 +62,10 @@ final class ReadSet {
                 keys.stream().filter(key -> !reads.containsKey(key)).distinct().toList();
         if (fresh.isEmpty()) {
             return true;
+        }
+        Locking locks = locking;
+        if (locks != null && !store.await(false, here -> locks.lock(fresh))) {
+            return false;
         }
         Map<Bytes, Read> all = new LinkedHashMap<>(reads);
         all.putAll(observe(fresh, true));
@@ -77,7 +88,7 @@ final class ReadSet {
                 .map(UnsafeBytes::array)
                 .collect(Collectors.groupingBy(KeySlot::of))
                 .forEach((slot, ofSlot) ->
-                        queries.add(new SlotQuery.Observe(slot, ofSlot, withValues, withValues && !locked)));
+                        queries.add(new SlotQuery.Observe(slot, ofSlot, withValues, withValues && locking == null)));
         Iterator<SlotAnswer.Observed> answers = store.until(deadlineNanos)
                 .await(
                         false,

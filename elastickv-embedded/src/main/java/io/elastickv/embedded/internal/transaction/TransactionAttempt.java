@@ -9,6 +9,7 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.commit.SlotBatches;
 import io.elastickv.embedded.internal.map.StoreMap;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import java.util.Collection;
@@ -54,6 +55,10 @@ final class TransactionAttempt implements Transaction {
         return ApiMapping.checkKey(key);
     }
 
+    private int writtenBytes(Bytes key) {
+        return writes.get(key) instanceof Command.Put put ? put.value().length : 0;
+    }
+
     static void checkSize(int keys, long bytes) {
         if (keys > MAX_KEYS || bytes > MAX_BYTES) {
             throw ApiMapping.invalid(keys + " keys and " + bytes + " bytes: a transaction has at most " + MAX_KEYS
@@ -97,7 +102,11 @@ final class TransactionAttempt implements Transaction {
         writes.put(
                 key,
                 new Command.Put(
-                        use(key, value.length()), UnsafeBytes.array(value), Precondition.ALWAYS, change, false));
+                        use(key, value.length() - writtenBytes(key)),
+                        UnsafeBytes.array(value),
+                        Precondition.ALWAYS,
+                        change,
+                        false));
     }
 
     @Override
@@ -116,7 +125,7 @@ final class TransactionAttempt implements Transaction {
 
     @Override
     public void delete(Bytes key) {
-        writes.put(key, new Command.Delete(use(key, 0), Precondition.ALWAYS, false));
+        writes.put(key, new Command.Delete(use(key, -writtenBytes(key)), Precondition.ALWAYS, false));
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.commit.Coordinators;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
@@ -256,7 +257,7 @@ public final class NodeInspection {
                         ((EmbeddedNode) node).router(),
                         new CallbackBatcher(Runnable::run),
                         Duration.ofSeconds(20),
-                        new Transactions(System::currentTimeMillis))
+                        new Transactions(new Coordinators(System::currentTimeMillis)))
                 .write(command)
                 .join();
     }

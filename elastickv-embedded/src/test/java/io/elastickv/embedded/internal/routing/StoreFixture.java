@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.commit.Coordinators;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.FakeSnapshots;
@@ -72,7 +73,7 @@ final class StoreFixture implements AutoCloseable {
                 router,
                 new CallbackBatcher(callbacks),
                 Duration.ofSeconds(20),
-                new Transactions(System::currentTimeMillis));
+                new Transactions(new Coordinators(System::currentTimeMillis)));
     }
 
     /** Gives the router its shards, of a cluster whose members all run this version. */

@@ -133,7 +133,7 @@ final class SystemStateTest {
 
     private static Command anyCommand(SplittableRandom random) {
         byte[] key = ("{a}" + random.nextInt(8)).getBytes(UTF_8);
-        TransactionId id = new TransactionId(0, Arrays.hashCode(key), SLOT, Long.MAX_VALUE);
+        TransactionId id = new TransactionId(Arrays.hashCode(key), 0, SLOT, Long.MAX_VALUE);
         Command.Put put = put(key, random.nextInt(40_000), new ExpiryChange.After(random.nextInt(1, 9_000)));
         return switch (random.nextInt(12)) {
             case 0 ->

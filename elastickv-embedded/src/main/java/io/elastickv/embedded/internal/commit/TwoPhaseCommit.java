@@ -1,14 +1,15 @@
-package io.elastickv.embedded.internal.transaction;
+package io.elastickv.embedded.internal.commit;
 
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.Store;
+import io.elastickv.embedded.internal.system.SystemState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -17,10 +18,10 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * One attempt to commit. All slots but the primary one prepare; that one then checks, writes and decides in one
- * command; then the others finish. Whatever is left undone is finished by whoever meets it, or by the
- * {@link Transactions#settle leaders}.
+ * command; then the others finish. Whatever is left undone is finished by whoever meets it, or by the {@link #settle
+ * leaders}.
  */
-final class TwoPhaseCommit {
+public final class TwoPhaseCommit {
     private final Store store;
     private final TransactionId id;
     private final long deadlineNanos;
@@ -34,15 +35,13 @@ final class TwoPhaseCommit {
         this.deadlineNanos = deadlineNanos;
     }
 
-    static boolean isApplied(CommandResult result) {
+    public static boolean isApplied(CommandResult result) {
         return result instanceof CommandResult.BatchDone done && done.applied();
     }
 
     /** Gives the answer of the primary slot, or of one that has not prepared. */
     CompletableFuture<CommandResult> run(Command.AtomicBatch primary) {
-        if (others.isEmpty()) {
-            return store.until(deadlineNanos).write(id.primarySlot(), primary, ByteWriter.sizeOf(primary));
-        }
+
         return prepare()
                 .thenCompose(refusal ->
                         refusal.isPresent() ? CompletableFuture.completedFuture(refusal.get()) : decide(primary))
@@ -91,7 +90,7 @@ final class TwoPhaseCommit {
         return finish(store, id, others.keySet(), false);
     }
 
-    static CompletableFuture<List<CommandResult>> finishCommit(
+    private static CompletableFuture<List<CommandResult>> finishCommit(
             Store store, TransactionId id, Collection<Integer> slots) {
         return finish(store, id, slots, true).thenApply(all -> {
             Futures.ignore(store.write(new TransactionCommand.Forget(id)), "forgetting a commit");
@@ -99,8 +98,33 @@ final class TwoPhaseCommit {
         });
     }
 
-    static CompletableFuture<List<CommandResult>> finish(
+    private static CompletableFuture<List<CommandResult>> finish(
             Store store, TransactionId id, Collection<Integer> slots, boolean commit) {
         return Futures.all(slots.stream().map(slot -> store.write(new TransactionCommand.Finish(id, slot, commit))));
+    }
+
+    /**
+     * Finishes the transactions in a shard whose clients have not. For its leader, on the apply thread, every now and
+     * then.
+     */
+    public static void settle(Store store, SystemState shard, long nowMillis) {
+        Store direct = store.direct();
+        shard.decisions
+                .overdue(nowMillis)
+                .forEach(commit -> Futures.ignore(
+                        TwoPhaseCommit.finishCommit(direct, commit.id(), commit.slots()), "finishing a commit"));
+        shard.intents
+                .all(nowMillis)
+                .filter(Blocker::overdue)
+                .forEach(intent -> Futures.ignore(resolve(direct, intent), "resolving a transaction"));
+    }
+
+    private static CompletableFuture<?> resolve(Store store, Blocker intent) {
+        return store.write(new TransactionCommand.Resolve(intent.transaction(), true))
+                .thenCompose(answer -> TwoPhaseCommit.finish(
+                        store,
+                        intent.transaction(),
+                        List.of(intent.slot()),
+                        ((CommandResult.Decided) answer).committed()));
     }
 }

@@ -1,4 +1,4 @@
-package io.elastickv.embedded.internal.transaction;
+package io.elastickv.embedded.internal.commit;
 
 import io.elastickv.api.Fence;
 import io.elastickv.api.KeySlot;
@@ -11,23 +11,23 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** What a transaction requires and does, by slot. */
-final class SlotBatches {
-    final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();
+public final class SlotBatches {
+    public final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();
 
     private Command.AtomicBatch of(byte[] key) {
         return bySlot.computeIfAbsent(
                 KeySlot.of(key), slot -> new Command.AtomicBatch(new ArrayList<>(), new ArrayList<>()));
     }
 
-    void add(Command.Step step) {
+    public void add(Command.Step step) {
         of(step.key()).steps().add(step);
     }
 
-    void require(byte[] key, Precondition condition) {
+    public void require(byte[] key, Precondition condition) {
         of(key).requirements().add(new Command.Requirement(key, condition));
     }
 
-    void require(Fence fence) {
+    public void require(Fence fence) {
         require(Leases.keyOf(ApiMapping.checkName(fence.name())), new Precondition.Held(fence.token()));
     }
 
