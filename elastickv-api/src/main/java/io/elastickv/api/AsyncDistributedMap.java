@@ -9,8 +9,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link DistributedMap} with futures. They complete, and functions run, on the node's callback executor.
- * Thread-safe.
+ * A {@link DistributedMap} with futures. They complete on the node's callback executor; functions run there or on the
+ * node's own threads. Thread-safe.
  */
 public interface AsyncDistributedMap<K, V> {
     /** The same map, blocking. */

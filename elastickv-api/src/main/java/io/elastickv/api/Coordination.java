@@ -26,7 +26,7 @@ public interface Coordination {
     /** All who use it at a time have to name the same number of permits. */
     DistributedSemaphore semaphore(String name, int permits);
 
-    /** A latch that begins at {@code count}. */
+    /** A latch that begins at {@code count}; all who use it have to name the same. */
     DistributedLatch latch(String name, long count);
 
     /** Stands for election; returns at once. */

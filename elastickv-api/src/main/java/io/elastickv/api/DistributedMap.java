@@ -81,7 +81,8 @@ public interface DistributedMap<K, V> {
     /**
      * Replaces the value by what {@code function} makes of it, atomically, and returns that; null stands for none. The
      * function runs here, and again if the key has changed meanwhile, so it must have no side effects. One result takes
-     * effect, once. If others keep winning until the timeout, {@link OverloadedException} says so.
+     * effect, once. Calls that have met on a key take turns from then on; if its turn does not come in time,
+     * {@link OverloadedException} says so.
      */
     Optional<V> compute(K key, BiFunction<? super K, @Nullable V, @Nullable V> function);
 

@@ -31,6 +31,9 @@ public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
     /** Begins with a reset, so with the present state. */
     Watch<K, V> withState();
 
+    /** Leaves out each change whose key or value cannot be read, and tells of it, instead of ending. */
+    Watch<K, V> skipUnreadable(Consumer<? super CodecException> told);
+
     /** The cursor of this moment; history is kept from now on. Blocks. */
     WatchCursor now();
 

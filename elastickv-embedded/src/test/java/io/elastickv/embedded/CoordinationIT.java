@@ -172,6 +172,18 @@ final class CoordinationIT extends ServicesFixture {
     }
 
     @Test
+    void aCandidateWhoseListenerHasFailedStandsAgain() {
+        AtomicInteger terms = new AtomicInteger();
+        try (Election ignored = node.coordination().elect("clumsy", fence -> {
+            if (terms.incrementAndGet() == 1) {
+                throw new AssertionError("on purpose");
+            }
+        })) {
+            await().atMost(PATIENCE).until(() -> terms.get() == 2);
+        }
+    }
+
+    @Test
     void aLatchOpensWhenAllHaveCountedDown() throws Exception {
         DistributedLatch latch = client.coordination().latch("start", 4);
         CompletableFuture<Boolean> opened = inThread(() -> latch.await(PATIENCE));

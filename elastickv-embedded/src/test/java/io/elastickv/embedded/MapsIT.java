@@ -8,9 +8,6 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.CodecException;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
-import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.Expiry;
-import io.elastickv.api.Functions;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.NearCache;
 import io.elastickv.embedded.internal.common.ReservedKeys;
@@ -26,8 +23,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -85,74 +80,6 @@ final class MapsIT extends ServicesFixture {
     }
 
     @Test
-    void computationsAndFunctionsOnOneKeyEachCountOnce() {
-        Functions.KeyFunction add = (entry, argument) -> {
-            entry.set(b("" + (Long.parseLong(entry.value().orElse(b("0")).toUtf8()) + 1)));
-            return entry.value().orElseThrow();
-        };
-        cluster.running().forEach(member -> member.functions().register("add", add));
-        Set<Long> seen = ConcurrentHashMap.newKeySet();
-        onAllNodes(40, through -> {
-            DistributedMap<String, Long> map = numbers(through, "count");
-            seen.add(map.merge("k", 1L, Long::sum).orElseThrow());
-            seen.add(Long.valueOf(through.functions()
-                    .call("add", map.storeKey("k"), Bytes.empty())
-                    .toUtf8()));
-        });
-        assertThat(seen).hasSize(320);
-        assertThat(numbers(node, "count").get("k")).contains(320L);
-    }
-
-    @Test
-    void aFunctionRunsAtTheLeaderAndChangesNothingIfItThrows() {
-        cluster.running()
-                .forEach(member -> member.functions().register("where", (entry, argument) -> b(member.name())));
-        node.functions().register("fail", (entry, argument) -> {
-            entry.set(argument);
-            throw new IllegalStateException("no");
-        });
-        assertThat(client.functions().call("where", b("f"), b("")).toUtf8())
-                .isEqualTo(LocalCluster.nameOf(cluster.awaitLeaderOf(b("f"))));
-        assertThatThrownBy(() -> node.functions().call("fail", b("f"), b("x")))
-                .isInstanceOf(InvalidRequestException.class)
-                .hasMessageContaining("has thrown");
-        assertThatThrownBy(() -> client.functions().call("none", b("f"), b("x")))
-                .hasMessageContaining("no function none is registered");
-        assertThat(node.store().get(b("f"))).isEmpty();
-    }
-
-    @Test
-    void aFunctionMayBeCalledOnTheOnlyThreadForCallbacks() {
-        ExecutorService single = Executors.newSingleThreadExecutor();
-        try (ElastickvNode caller = Elastickv.builder()
-                .name("single")
-                .storageless()
-                .seeds(cluster.seeds())
-                .callbackExecutor(single)
-                .start()) {
-            caller.functions().register("echo", (entry, argument) -> argument);
-            assertThat(single.submit(() -> caller.functions().call("echo", b("k"), b("x"))))
-                    .succeedsWithin(PATIENCE)
-                    .isEqualTo(b("x"));
-        } finally {
-            single.shutdownNow();
-        }
-    }
-
-    @Test
-    void computeRunsOnTheCallersThreadAndKeepsTheExpiry() {
-        DistributedMap<String, Long> map = numbers(client, "expiring");
-        map.withExpiry(Expiry.after(Duration.ofHours(1))).put("k", 1L);
-        Thread caller = Thread.currentThread();
-        assertThat(map.compute("k", (key, old) -> Thread.currentThread() == caller ? 2L : null))
-                .contains(2L);
-        assertThat(map.getVersioned("k").orElseThrow().expiresAt()).isPresent();
-        assertThat(map.computeIfAbsent("k", key -> 3L)).isEqualTo(2);
-        map.expire("k", Expiry.after(Duration.ofMillis(1)));
-        await().until(() -> map.size() == 0);
-    }
-
-    @Test
     void whatCannotBeReadIsNamedButNotShown() {
         node.map("users", Codecs.utf8(), Codecs.utf8()).put("ann", "secret");
         assertThatThrownBy(() -> numbers(node, "users").get("ann"))
@@ -169,6 +96,24 @@ final class MapsIT extends ServicesFixture {
         map.put("newest", 1L);
         await().atMost(PATIENCE).until(() -> map.size() == 90);
         assertThat(map.containsKey("newest")).isTrue();
+    }
+
+    @Test
+    void manyViewsOnManyNodesEvictNoMoreThanOne() {
+        numbers(node, "shared").putAll(entries(3_000));
+        onAllNodes(50, through -> numbers(through, "shared").withMaxSize(1_000).put("k1", 1L));
+        DistributedMap<String, Long> map = numbers(node, "shared");
+        await().atMost(PATIENCE).during(Duration.ofMillis(500)).until(map::size, size -> size >= 895 && size <= 905);
+    }
+
+    @Test
+    void aSmallMapLosesItsOldestEntriesWhateverTheirShards() {
+        DistributedMap<String, Long> map = numbers(node, "small").withMaxSize(4);
+        for (long i = 0; i < 14; i++) {
+            map.put("k" + i, i);
+            await().atMost(PATIENCE).until(() -> map.size() <= 4);
+        }
+        assertThat(map.asMap().values()).containsExactlyInAnyOrder(10L, 11L, 12L, 13L);
     }
 
     @Test

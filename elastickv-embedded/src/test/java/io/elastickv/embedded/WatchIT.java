@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
+import io.elastickv.api.CodecException;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -217,6 +219,22 @@ final class WatchIT extends ServicesFixture {
         } finally {
             listeners.forEach(Watch.Registration::close);
             release.complete(true);
+        }
+    }
+
+    @Test
+    void whatCannotBeReadEndsAWatchUnlessItIsSkipped() throws Exception {
+        DistributedMap<String, Long> map = numbers(node, "mixed");
+        Watch<String, Long> watch = map.watch().from(map.watch().now());
+        node.store().put(map.storeKey("k"), b("text"));
+        map.put("k", 1L);
+        List<CodecException> skipped = new CopyOnWriteArrayList<>();
+        try (var strict = new Reader<>(watch);
+                var lenient = new Reader<>(watch.skipUnreadable(skipped::add))) {
+            strict.subscription.join().request(1);
+            assertThat(strict.error.get()).hasMessageContainingAll("mixed", "skipUnreadable");
+            assertThat(lenient.next().value()).isOne();
+            assertThat(skipped).hasSize(1);
         }
     }
 

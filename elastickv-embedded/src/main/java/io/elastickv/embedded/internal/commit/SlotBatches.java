@@ -1,10 +1,12 @@
 package io.elastickv.embedded.internal.commit;
 
+import io.elastickv.api.Batch;
 import io.elastickv.api.Fence;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.routing.ApiMapping;
+import io.elastickv.embedded.internal.routing.SlotBatch;
 import io.elastickv.embedded.internal.system.Leases;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -12,19 +14,30 @@ import java.util.Map;
 
 /** What a transaction requires and does, by slot. */
 public final class SlotBatches {
-    public final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();
+    final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();
 
-    private Command.AtomicBatch of(byte[] key) {
+    /** A batch of the API, with its fences. */
+    public static SlotBatches of(Batch batch) {
+        SlotBatches batches = new SlotBatches();
+        if (!batch.actions().isEmpty() || !batch.requirements().isEmpty()) {
+            SlotBatch own = SlotBatch.of(batch);
+            batches.bySlot.put(own.slot(), own.command());
+        }
+        batch.fences().forEach(batches::require);
+        return batches;
+    }
+
+    private Command.AtomicBatch ofSlot(byte[] key) {
         return bySlot.computeIfAbsent(
                 KeySlot.of(key), slot -> new Command.AtomicBatch(new ArrayList<>(), new ArrayList<>()));
     }
 
     public void add(Command.Step step) {
-        of(step.key()).steps().add(step);
+        ofSlot(step.key()).steps().add(step);
     }
 
     public void require(byte[] key, Precondition condition) {
-        of(key).requirements().add(new Command.Requirement(key, condition));
+        ofSlot(key).requirements().add(new Command.Requirement(key, condition));
     }
 
     public void require(Fence fence) {

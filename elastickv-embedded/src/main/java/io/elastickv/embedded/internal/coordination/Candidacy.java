@@ -90,7 +90,7 @@ final class Candidacy implements Election {
         try {
             method.run();
             return true;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             LOG.error("the listener of the election {} has failed", wanted.name(), e);
             return false;
         } finally {

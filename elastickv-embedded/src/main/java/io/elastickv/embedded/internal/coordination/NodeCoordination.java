@@ -1,14 +1,15 @@
 package io.elastickv.embedded.internal.coordination;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedLatch;
-import io.elastickv.api.DistributedMap;
 import io.elastickv.api.DistributedSemaphore;
 import io.elastickv.api.Election;
 import io.elastickv.api.FencedLock;
 import io.elastickv.api.FencedReadWriteLock;
 import io.elastickv.api.Grant;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.routing.ApiMapping;
@@ -22,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,15 +36,15 @@ public final class NodeCoordination {
     private final String node;
     private final Store store;
     private final Tickets tickets;
-    private final DistributedMap<String, Long> latches;
+    private final Function<Bytes, Watch<Bytes, Bytes>> watches;
     private final Map<ThreadLock.Holder, ThreadLock.Hold> holds = new ConcurrentHashMap<>();
     private final Set<Candidacy> candidacies = ConcurrentHashMap.newKeySet();
 
-    public NodeCoordination(String node, Store store, DistributedMap<String, Long> latches) {
+    public NodeCoordination(String node, Store store, Function<Bytes, Watch<Bytes, Bytes>> watches) {
         this.node = node;
         this.store = store;
         this.tickets = new Tickets(store, node);
-        this.latches = latches;
+        this.watches = watches;
     }
 
     public Coordination view() {
@@ -136,7 +138,8 @@ public final class NodeCoordination {
             if (count < 0) {
                 throw new IllegalArgumentException("count = " + count + ": must not be negative");
             }
-            return new MapLatch(latches, name, count);
+            Bytes key = CounterLatch.keyOf(name);
+            return new CounterLatch(store.blocking(), key, watches.apply(key), count);
         }
 
         @Override

@@ -25,7 +25,7 @@ final class Tickets {
     static final int LOCK_PERMITS = Integer.MAX_VALUE;
 
     /** What a request is given at least, however short the wait. */
-    private static final long ROUND_NANOS = 500_000_000L;
+    static final long ROUND_NANOS = 500_000_000L;
 
     record Wanted(String name, int permits, int capacity, Duration lease) {}
 
@@ -98,7 +98,8 @@ final class Tickets {
                     + " or as a lock by some and as a semaphore by others");
         }
         if (answer == Ticket.QUEUE_FULL) {
-            throw new OverloadedException("too many hold " + wanted.name + " or wait for it", Duration.ofMillis(100));
+            throw new OverloadedException(
+                    "1,024 hold " + wanted.name + " or wait for it, which is the limit", Duration.ofMillis(100));
         }
     }
 

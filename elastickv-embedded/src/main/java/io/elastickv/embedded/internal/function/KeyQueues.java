@@ -1,192 +1,85 @@
 package io.elastickv.embedded.internal.function;
 
-import io.elastickv.api.Batch;
-import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Condition;
-import io.elastickv.api.Expiry;
 import io.elastickv.api.Functions;
 import io.elastickv.api.OverloadedException;
-import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
-import io.elastickv.api.VersionedValue;
-import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.commit.Coordinators;
 import io.elastickv.embedded.internal.common.Futures;
-import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.routing.Store;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Function;
 
-/**
- * Runs the calls on each key in turn on the local replica's value, and writes what comes of them in one conditional
- * batch. So it is right wherever it runs, and on the leader it takes one round for all that have waited. Thread-safe.
- */
-final class KeyQueues {
-    private static final Logger LOG = LoggerFactory.getLogger(KeyQueues.class);
+/** Lets the calls of this node on one key share their rounds instead of competing. Thread-safe. */
+public final class KeyQueues {
     private static final int CALL_OVERHEAD_BYTES = 1024;
 
-    /** A round has the time of its oldest call: one with less than this would fail the others. */
-    private static final long LEAST_ROUND_NANOS = 20_000_000L;
-
-    record Call(
-            String name,
-            Functions.KeyFunction function,
-            Bytes argument,
-            long deadlineNanos,
-            CompletableFuture<Bytes> answer) {}
-
     private final Store store;
+    private final Coordinators coordinators;
+    private final ReadConsistency firstRead;
     private final AtomicLong bytes = new AtomicLong();
 
-    /** Has a key for as long as calls on it run: with those for the next round. */
-    private final Map<Bytes, List<Call>> waiting = new HashMap<>();
+    /** Has a key for as long as it has rounds; changed under this object's lock. */
+    private final Map<Bytes, KeyQueue> queues = new ConcurrentHashMap<>();
 
-    KeyQueues(Store store) {
-        this.store = store;
+    /** @param firstRead how a round reads unless the one before was spoilt; a stale value costs a round */
+    public KeyQueues(Store store, Coordinators coordinators, ReadConsistency firstRead) {
+        this.store = store.direct();
+        this.coordinators = coordinators;
+        this.firstRead = firstRead;
     }
 
-    void add(Bytes key, Call call) {
-        long size = (long) CALL_OVERHEAD_BYTES + call.argument.length();
-        long before = bytes.getAndAdd(size);
-        Futures.consume(call.answer, answer -> bytes.addAndGet(-size), failure -> bytes.addAndGet(-size));
-        if (before > MemoryLimits.HERE.forwardedBytes()) {
-            fail(List.of(call), new OverloadedException("too many calls of functions wait", Duration.ofMillis(10)));
-            return;
-        }
-        boolean first;
-        synchronized (this) {
-            first = !waiting.containsKey(key);
-            waiting.computeIfAbsent(key, any -> new ArrayList<>()).add(call);
-        }
-        if (first) {
-            store.callback(() -> round(key, List.of()));
-        }
+    public boolean isBusy(Bytes key) {
+        return queues.containsKey(key);
     }
 
-    /** @param again the calls of a round that another write has spoilt */
-    private synchronized List<Call> take(Bytes key, List<Call> again) {
-        List<Call> calls = new ArrayList<>(again);
-        calls.addAll(Objects.requireNonNull(waiting.remove(key)));
-        long now = System.nanoTime() + LEAST_ROUND_NANOS;
-        for (Call call : calls) {
-            if (now - call.deadlineNanos >= 0) {
-                fail(
-                        List.of(call),
-                        new OverloadedException(
-                                "function " + call.name + " has not had its turn in time", Duration.ofMillis(50)));
-            }
+    /**
+     * Runs a function on {@code executor} until one run has taken effect.
+     *
+     * @param heldBytes what the function keeps in memory
+     * @return completes on any thread, also on an event loop; to be cancelled if the executor runs no more
+     */
+    public <T> CompletableFuture<T> call(
+            Bytes key, Function<Functions.Entry, T> function, Executor executor, int heldBytes, long deadlineNanos) {
+        if (bytes.get() > MemoryLimits.HERE.forwardedBytes()) {
+            return CompletableFuture.failedFuture(
+                    new OverloadedException("too many calls of functions wait", Duration.ofMillis(10)));
         }
-        calls.removeIf(call -> now - call.deadlineNanos >= 0);
-        if (!calls.isEmpty()) {
-            waiting.put(key, new ArrayList<>());
-        }
-        return calls;
+        KeyCall<T> call = new KeyCall<>(function, executor, deadlineNanos);
+        long size = (long) CALL_OVERHEAD_BYTES + heldBytes;
+        bytes.addAndGet(size);
+        Runnable cancelTimer = store.after(
+                deadlineNanos - System.nanoTime(),
+                () -> call.expire(
+                        store.hasEnded()
+                                ? "the node is closed"
+                                : "its time is up, as its shard does not answer or a function on its key is slow"));
+        Runnable ended = () -> {
+            cancelTimer.run();
+            bytes.addAndGet(-size);
+        };
+        Futures.consume(call.answer, answer -> ended.run(), failure -> ended.run());
+        add(key, call).ifPresent(KeyQueue::beginRound);
+        return call.answer;
     }
 
-    private void fail(List<Call> calls, Throwable failure) {
-        calls.forEach(call -> store.callback(() -> call.answer.completeExceptionally(failure)));
+    /** Returns the queue if it is new. */
+    private synchronized Optional<KeyQueue> add(Bytes key, KeyCall<?> call) {
+        boolean busy = isBusy(key);
+        KeyQueue queue = queues.computeIfAbsent(
+                key, any -> new KeyQueue(store, coordinators, key, firstRead, () -> endIfEmpty(key)));
+        queue.add(call);
+        return busy ? Optional.empty() : Optional.of(queue);
     }
 
-    private void round(Bytes key, List<Call> again) {
-        List<Call> calls = take(key, again);
-        if (calls.isEmpty()) {
-            return;
-        }
-        long deadlineNanos = calls.get(0).deadlineNanos;
-        List<Runnable> answers = new ArrayList<>();
-        CompletableFuture<BatchResult> written = store.until(deadlineNanos)
-                .async()
-                .get(key, again.isEmpty() ? ReadConsistency.local() : ReadConsistency.linearizable())
-                .thenCompose(found -> {
-                    Draft draft = new Draft(key, found);
-                    calls.forEach(call -> answers.add(run(call, draft)));
-                    return store.until(deadlineNanos).async().execute(draft.toBatch());
-                });
-        Futures.consume(
-                written,
-                result -> {
-                    if (result.applied()) {
-                        answers.forEach(store::callback);
-                    }
-                    round(key, result.applied() ? List.of() : calls);
-                },
-                failure -> {
-                    fail(calls, failure);
-                    round(key, List.of());
-                });
-    }
-
-    /** Returns what answers the call, once it is certain that it has seen the right value. */
-    private static Runnable run(Call call, Draft draft) {
-        Draft.State before = draft.state;
-        try {
-            Bytes answer = call.function.apply(draft, call.argument);
-            ApiMapping.checkValue(Objects.requireNonNull(answer, "it has returned null"));
-            return () -> call.answer.complete(answer);
-        } catch (RuntimeException | Error e) {
-            LOG.debug("function {} has thrown", call.name, e);
-            draft.state = before;
-            return () ->
-                    call.answer.completeExceptionally(ApiMapping.invalid("function " + call.name + " has thrown " + e));
-        }
-    }
-
-    private static final class Draft implements Functions.Entry {
-        record State(Optional<Bytes> value, Expiry expiry, boolean changed) {}
-
-        private final Bytes key;
-        private final Condition unchanged;
-        State state;
-
-        Draft(Bytes key, Optional<VersionedValue> found) {
-            this.key = key;
-            this.unchanged =
-                    Condition.versionIs(found.map(VersionedValue::version).orElse(0L));
-            this.state = new State(found.map(VersionedValue::value), Expiry.keep(), false);
-        }
-
-        @Override
-        public Bytes key() {
-            return key;
-        }
-
-        @Override
-        public Optional<Bytes> value() {
-            return state.value;
-        }
-
-        @Override
-        public void set(Bytes value, Expiry expiry) {
-            ApiMapping.checkValue(value);
-            state = new State(
-                    Optional.of(value),
-                    ApiMapping.toCommand(expiry) instanceof ExpiryChange.Keep ? state.expiry : expiry,
-                    true);
-        }
-
-        @Override
-        public void delete() {
-            state = new State(Optional.empty(), Expiry.never(), true);
-        }
-
-        Batch toBatch() {
-            Batch.Builder batch = Batch.builder().require(key, unchanged);
-            if (state.changed) {
-                state.value.ifPresentOrElse(
-                        value -> batch.put(key, value, PutOptions.defaults().expiry(state.expiry)),
-                        () -> batch.delete(key));
-            }
-            return batch.build();
-        }
+    private synchronized boolean endIfEmpty(Bytes key) {
+        return queues.computeIfPresent(key, (same, queue) -> queue.isEmpty() ? null : queue) == null;
     }
 }

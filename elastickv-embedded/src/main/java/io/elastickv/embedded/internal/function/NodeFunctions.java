@@ -9,10 +9,12 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
+import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.commit.Coordinators;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.RouteTable;
@@ -25,11 +27,14 @@ import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The functions of a node, and the way of a call to the leader of its key. A call is sent at most once. Thread-safe.
@@ -40,6 +45,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class NodeFunctions implements Functions {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeFunctions.class);
+
     private static final int METHOD_CALL = 48;
     private static final int VERSION = 1;
 
@@ -57,6 +64,7 @@ public final class NodeFunctions implements Functions {
     private final Router router;
     private final NodeRpc rpc;
     private final KeyQueues queues;
+    private final Executor threads;
     private final Map<String, KeyFunction> functions = new ConcurrentHashMap<>();
 
     /**
@@ -64,12 +72,14 @@ public final class NodeFunctions implements Functions {
      *
      * @param threads runs the functions
      */
-    public NodeFunctions(String self, Store store, Router router, NodeRpc rpc, Executor threads) {
+    public NodeFunctions(
+            String self, Store store, Router router, NodeRpc rpc, Coordinators coordinators, Executor threads) {
         this.self = self;
         this.store = store;
         this.router = router;
         this.rpc = rpc;
-        this.queues = new KeyQueues(store.completingOn(threads));
+        this.queues = new KeyQueues(store, coordinators, ReadConsistency.local());
+        this.threads = threads;
         rpc.register(METHOD_CALL, (from, payload, responder) -> serve(payload, responder));
     }
 
@@ -163,9 +173,19 @@ public final class NodeFunctions implements Functions {
             throw ApiMapping.invalid(
                     "no function " + call.name + " is registered on node " + self + " or on the leader of the key");
         }
-        CompletableFuture<Bytes> answer = new CompletableFuture<>();
-        queues.add(call.key, new KeyQueues.Call(call.name, function, call.argument, call.deadlineNanos, answer));
-        return answer;
+        return queues.call(
+                call.key, entry -> apply(function, entry, call), threads, call.argument.length(), call.deadlineNanos);
+    }
+
+    private static Bytes apply(KeyFunction function, Entry entry, Invocation call) {
+        try {
+            Bytes answer = function.apply(entry, call.argument);
+            ApiMapping.checkValue(Objects.requireNonNull(answer, "it has returned null"));
+            return answer;
+        } catch (RuntimeException | Error e) {
+            LOG.debug("function {} has thrown", call.name, e);
+            throw ApiMapping.invalid("function " + call.name + " has thrown " + e);
+        }
     }
 
     private void serve(ByteBuffer payload, Responder responder) {

@@ -7,6 +7,7 @@ import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.ExpiryCondition;
+import io.elastickv.api.Functions;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.Versioned;
@@ -14,9 +15,9 @@ import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.command.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.function.KeyQueues;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.Store;
-import io.elastickv.embedded.internal.watch.EntryPage;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -24,8 +25,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +41,13 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     private final MapFormat<K, V> format;
     private final Store store;
     private final AsyncKeyValueStore raw;
+    private final KeyQueues queues;
+    private final Executor functions;
 
-    AsyncMap(StoreMap<K, V> map, Store store) {
+    /** @param functions runs those of computations that have to wait for their turn */
+    AsyncMap(StoreMap<K, V> map, Store store, KeyQueues queues, Executor functions) {
+        this.queues = queues;
+        this.functions = functions;
         this.map = map;
         this.format = map.format();
         this.store = store;
@@ -142,13 +150,7 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
 
     @Override
     public CompletableFuture<Optional<V>> compute(K key, BiFunction<? super K, @Nullable V, @Nullable V> function) {
-        return onKey(
-                key,
-                at -> attempt(
-                        at,
-                        old -> Optional.ofNullable(function.apply(key, old.orElse(null))),
-                        0,
-                        store.deadlineNanos()));
+        return onKey(key, at -> update(at, old -> Optional.ofNullable(function.apply(key, old.orElse(null)))));
     }
 
     @Override
@@ -169,23 +171,22 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
             K key, V value, BiFunction<? super V, ? super V, @Nullable V> function) {
         return onKey(
                 key,
-                at -> attempt(
+                at -> update(
                         at,
                         old -> old.isEmpty()
                                 ? Optional.of(value)
-                                : Optional.ofNullable(function.apply(old.get(), value)),
-                        0,
-                        store.deadlineNanos()));
+                                : Optional.ofNullable(function.apply(old.get(), value))));
     }
 
     @Override
     public CompletableFuture<Long> size() {
-        return sum(Detail.COUNT, page -> CompletableFuture.completedFuture(page.count()));
+        return new MapPages(store, format.prefix).count();
     }
 
     @Override
     public CompletableFuture<Void> clear() {
-        return sum(Detail.KEYS, page -> raw.deleteAll(page.entries().keySet()))
+        return new MapPages(store, format.prefix)
+                .sum(Detail.KEYS, page -> raw.deleteAll(page.entries().keySet()))
                 .exceptionally(AsyncMap::partly)
                 .thenRun(() -> {});
     }
@@ -232,9 +233,35 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
         throw new OutcomeUnknownException("a part of it may have been done: " + cause.getMessage(), cause);
     }
 
+    /** Tries by itself first, so that a slow function holds up nobody; after a conflict it waits for its turn. */
+    private CompletableFuture<Optional<V>> update(Bytes at, UnaryOperator<Optional<V>> function) {
+        long deadlineNanos = store.deadlineNanos();
+        CompletableFuture<Optional<V>> result = new CompletableFuture<>();
+        Supplier<CompletableFuture<Optional<V>>> inTurn = () -> {
+            CompletableFuture<Optional<V>> queued =
+                    queues.call(at, entry -> apply(entry, function), functions, 0, deadlineNanos);
+            Futures.consume(result, done -> {}, cancelled -> queued.cancel(false));
+            return queued.whenCompleteAsync((done, failure) -> {}, store::callback);
+        };
+        Futures.consume(
+                map.bounded(queues.isBusy(at) ? inTurn.get() : attempt(at, function, deadlineNanos, inTurn)),
+                result::complete,
+                result::completeExceptionally);
+        return result;
+    }
+
+    private Optional<V> apply(Functions.Entry entry, UnaryOperator<Optional<V>> function) {
+        Optional<V> next = function.apply(entry.value().map(value -> format.value(entry.key(), value)));
+        next.ifPresentOrElse(value -> entry.set(format.encode(value), map.expiryOr(Expiry.keep())), entry::delete);
+        return next;
+    }
+
     private CompletableFuture<Optional<V>> attempt(
-            Bytes at, UnaryOperator<Optional<V>> function, int attempt, long deadlineNanos) {
-        return store.until(deadlineNanos).async().get(at).thenCompose(found -> {
+            Bytes at,
+            UnaryOperator<Optional<V>> function,
+            long deadlineNanos,
+            Supplier<CompletableFuture<Optional<V>>> afterConflict) {
+        return raw.get(at).thenCompose(found -> {
             Optional<V> next = function.apply(decode(at, found));
             if (next.isEmpty() && found.isEmpty()) {
                 return CompletableFuture.completedFuture(next);
@@ -242,26 +269,10 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
             PutOptions unchanged = ifVersion(found.map(VersionedValue::version).orElse(0L));
             AsyncKeyValueStore inTime = store.until(deadlineNanos).async();
             CompletableFuture<WriteResult> written = next.isPresent()
-                    ? map.bounded(inTime.put(at, format.encode(next.get()), unchanged))
+                    ? inTime.put(at, format.encode(next.get()), unchanged)
                     : inTime.delete(at, unchanged.condition());
-            return written.thenCompose(result -> result.applied()
-                    ? CompletableFuture.completedFuture(next)
-                    : store.backOff(attempt, deadlineNanos)
-                            .thenCompose(over -> attempt(at, function, attempt + 1, deadlineNanos)));
+            return written.thenCompose(
+                    result -> result.applied() ? CompletableFuture.completedFuture(next) : afterConflict.get());
         });
-    }
-
-    /** Goes through all pages, one after the other. */
-    CompletableFuture<Long> sum(Detail detail, Function<EntryPage, CompletableFuture<Long>> each) {
-        return sum(EntryPage.ofMap(format.prefix, detail), each, 0);
-    }
-
-    private CompletableFuture<Long> sum(
-            EntryPage.@Nullable Source source, Function<EntryPage, CompletableFuture<Long>> each, long before) {
-        return source == null
-                ? CompletableFuture.completedFuture(before)
-                : source.read(store)
-                        .thenCompose(
-                                page -> each.apply(page).thenCompose(count -> sum(page.next(), each, before + count)));
     }
 }

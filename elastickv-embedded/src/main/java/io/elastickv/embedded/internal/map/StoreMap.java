@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.map;
 
 import io.elastickv.api.AsyncDistributedMap;
-import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Expiry;
@@ -11,7 +10,6 @@ import io.elastickv.api.Versioned;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.Store;
-import io.elastickv.embedded.internal.watch.ChangePolls;
 import io.elastickv.embedded.internal.watch.Decoder;
 import io.elastickv.embedded.internal.watch.KeyWatch;
 import java.time.Duration;
@@ -29,26 +27,23 @@ import org.jspecify.annotations.Nullable;
 /** A {@link DistributedMap}: its settings, and the blocking form of {@link AsyncMap}. */
 public final class StoreMap<K, V> implements DistributedMap<K, V> {
     private final Store store;
-    private final ChangePolls polls;
-    private final Backups backups;
+    private final MapServices services;
     private final MapFormat<K, V> format;
     private final @Nullable Expiry expiry;
-    private final @Nullable SizeBound bound;
+    private final SizeBounds.@Nullable Bound bound;
 
-    public StoreMap(Store store, ChangePolls polls, Backups backups, MapFormat<K, V> format) {
-        this(store, polls, backups, format, null, null);
+    public StoreMap(Store store, MapServices services, MapFormat<K, V> format) {
+        this(store, services, format, null, null);
     }
 
     private StoreMap(
             Store store,
-            ChangePolls polls,
-            Backups backups,
+            MapServices services,
             MapFormat<K, V> format,
             @Nullable Expiry expiry,
-            @Nullable SizeBound bound) {
+            SizeBounds.@Nullable Bound bound) {
         this.store = store;
-        this.polls = polls;
-        this.backups = backups;
+        this.services = services;
         this.format = format;
         this.expiry = expiry;
         this.bound = bound;
@@ -65,7 +60,7 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
     /** Something was written that may have made the map larger. */
     public void written() {
         if (bound != null) {
-            bound.written();
+            services.bounds().written(bound);
         }
     }
 
@@ -74,7 +69,8 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
     }
 
     private <T> T await(boolean changes, Function<AsyncMap<K, V>, CompletableFuture<T>> call) {
-        return store.await(changes, here -> call.apply(new AsyncMap<>(this, here)));
+        return store.await(
+                changes, here -> call.apply(new AsyncMap<>(this, here, services.computations(), here::callback)));
     }
 
     @Override
@@ -84,23 +80,22 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
 
     @Override
     public AsyncDistributedMap<K, V> async() {
-        return new AsyncMap<>(this, store);
+        return new AsyncMap<>(this, store, services.computations(), services.functions());
     }
 
     @Override
     public DistributedMap<K, V> withTimeout(Duration timeout) {
-        return new StoreMap<>(store.withTimeout(timeout), polls, backups, format, expiry, bound);
+        return new StoreMap<>(store.withTimeout(timeout), services, format, expiry, bound);
     }
 
     @Override
     public DistributedMap<K, V> withExpiry(Expiry other) {
-        return new StoreMap<>(store, polls, backups, format, Objects.requireNonNull(other, "expiry"), bound);
+        return new StoreMap<>(store, services, format, Objects.requireNonNull(other, "expiry"), bound);
     }
 
     @Override
     public DistributedMap<K, V> withMaxSize(long entries) {
-        return new StoreMap<>(
-                store, polls, backups, format, expiry, new SizeBound(store, new AsyncMap<>(this, store), entries));
+        return new StoreMap<>(store, services, format, expiry, new SizeBounds.Bound(format.name, entries));
     }
 
     @Override
@@ -212,10 +207,11 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
     @Override
     public Map<K, V> snapshot() {
         Map<K, V> entries = new LinkedHashMap<>();
-        backups.scan(
-                UnsafeBytes.wrap(format.prefix),
-                store.timeout(),
-                (key, value) -> entries.put(format.key(key), format.value(key, value)));
+        services.backups()
+                .scan(
+                        UnsafeBytes.wrap(format.prefix),
+                        store.timeout(),
+                        (key, value) -> entries.put(format.key(key), format.value(key, value)));
         return entries;
     }
 
@@ -226,12 +222,12 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
 
     @Override
     public Watch<K, V> watch() {
-        return new KeyWatch<>(polls, store, UnsafeBytes.wrap(format.prefix), false, format);
+        return new KeyWatch<>(services.polls(), store, UnsafeBytes.wrap(format.prefix), false, format);
     }
 
     @Override
     public Watch<K, V> watch(K key) {
-        return new KeyWatch<>(polls, store, storeKey(key), true, format);
+        return new KeyWatch<>(services.polls(), store, storeKey(key), true, format);
     }
 
     @Override
@@ -239,7 +235,8 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
         return new WatchedCache<>(
                 this,
                 maxEntries,
-                new KeyWatch<>(polls, store, UnsafeBytes.wrap(format.prefix), false, Decoder.INVALIDATIONS));
+                new KeyWatch<>(services.polls(), store, UnsafeBytes.wrap(format.prefix), false, Decoder.INVALIDATIONS)
+                        .on(services.threads()));
     }
 
     @Override

@@ -166,7 +166,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 groups::exportable,
                 config.storage().dataDirectory(),
                 config.wallMillis()));
-        this.services = new NodeServices(context, store, callbacks, backups, membership::clusterId);
+        this.services = new NodeServices(context, store, callbacks, coordinators, backups, membership::clusterId);
         this.control = new ControlProtocol(
                 config.name(),
                 channel.rpc()::call,

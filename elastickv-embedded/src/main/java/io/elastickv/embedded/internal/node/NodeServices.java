@@ -3,14 +3,17 @@ package io.elastickv.embedded.internal.node;
 import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
-import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Functions;
-import io.elastickv.api.Watch;
+import io.elastickv.api.ReadConsistency;
+import io.elastickv.embedded.internal.commit.Coordinators;
 import io.elastickv.embedded.internal.commit.TwoPhaseCommit;
 import io.elastickv.embedded.internal.coordination.NodeCoordination;
+import io.elastickv.embedded.internal.function.KeyQueues;
 import io.elastickv.embedded.internal.function.NodeFunctions;
 import io.elastickv.embedded.internal.map.MapFormat;
+import io.elastickv.embedded.internal.map.MapServices;
+import io.elastickv.embedded.internal.map.SizeBounds;
 import io.elastickv.embedded.internal.map.StoreMap;
 import io.elastickv.embedded.internal.node.base.Callbacks;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
@@ -20,6 +23,7 @@ import io.elastickv.embedded.internal.routing.Store;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import io.elastickv.embedded.internal.watch.Decoder;
 import io.elastickv.embedded.internal.watch.KeyWatch;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /** What applications use beside the plain store: maps, watches, coordination and functions. */
@@ -30,25 +34,40 @@ final class NodeServices {
     final Functions functions;
     private final Store store;
     private final ChangePolls polls;
-    private final Backups backups;
+    private final MapServices maps;
     private final NodeContext context;
 
-    NodeServices(NodeContext context, Store store, Callbacks callbacks, Backups backups, Supplier<String> clusterId) {
+    NodeServices(
+            NodeContext context,
+            Store store,
+            Callbacks callbacks,
+            Coordinators coordinators,
+            Backups backups,
+            Supplier<String> clusterId) {
         String self = context.config().name();
         this.context = context;
         this.store = store;
-        this.backups = backups;
-        this.polls = new ChangePolls(store, callbacks.listening(), clusterId);
-        this.coordination = new NodeCoordination(self, store, map("ekv.latches", Codecs.utf8(), Codecs.int64()));
+        Executor threads = callbacks.own();
+        Store background = store.completingOn(threads);
+        this.polls = new ChangePolls(background, callbacks.listening(), clusterId);
+        this.maps = new MapServices(
+                polls,
+                backups,
+                new KeyQueues(store, coordinators, ReadConsistency.linearizable()),
+                new SizeBounds(self, background),
+                threads,
+                callbacks.functions());
+        this.coordination =
+                new NodeCoordination(self, store, key -> watch(key, true).on(threads));
         this.functions = new NodeFunctions(
-                self, store, context.router(), context.channel().rpc(), callbacks.functions());
+                self, store, context.router(), context.channel().rpc(), coordinators, callbacks.functions());
     }
 
     <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
-        return new StoreMap<>(store, polls, backups, new MapFormat<>(name, keys, values));
+        return new StoreMap<>(store, maps, new MapFormat<>(name, keys, values));
     }
 
-    Watch<Bytes, Bytes> watch(Bytes key, boolean exact) {
+    KeyWatch<Bytes, Bytes> watch(Bytes key, boolean exact) {
         return new KeyWatch<>(polls, store, key, exact, Decoder.RAW);
     }
 

@@ -33,7 +33,7 @@ final class CallerThread implements Executor {
         stages.add(stage);
     }
 
-    /** After an interrupt the remaining stages do not run. */
+    /** After an interrupt the remaining stages do not run, and the future is cancelled. */
     <T> T await(CompletableFuture<T> future, boolean changes) {
         CompletableFuture<T> unused = future.whenComplete((value, failure) -> execute(() -> {}));
         try {
@@ -42,6 +42,7 @@ final class CallerThread implements Executor {
             }
             return future.join();
         } catch (InterruptedException e) {
+            future.cancel(false);
             Thread.currentThread().interrupt();
             throw interrupted(changes);
         } catch (CompletionException e) {

@@ -88,13 +88,7 @@ public final class Transactions implements Store.AcrossSlots {
 
     @Override
     public CompletableFuture<BatchResult> executeFenced(Store store, Batch batch) {
-        SlotBatches batches = new SlotBatches();
-        if (!batch.actions().isEmpty() || !batch.requirements().isEmpty()) {
-            SlotBatch own = SlotBatch.of(batch);
-            batches.bySlot.put(own.slot(), own.command());
-        }
-        batch.fences().forEach(batches::require);
-        return untilDecided(store, batches, coordinators.nowMillis(), 0, store.deadlineNanos())
+        return untilDecided(store, SlotBatches.of(batch), coordinators.nowMillis(), 0, store.deadlineNanos())
                 .thenApply(SlotBatch::result)
                 .whenCompleteAsync((result, failure) -> {}, store::callback);
     }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.watch;
 
+import io.elastickv.api.CodecException;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.Queue;
@@ -7,6 +8,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -22,6 +24,7 @@ final class Delivery<T> implements Flow.Subscription {
     }
 
     private final Executor executor;
+    private final Consumer<? super CodecException> unreadable;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger submitted = new AtomicInteger();
     private final Queue<Batch<?, T>> backlog = new ArrayDeque<>();
@@ -29,7 +32,9 @@ final class Delivery<T> implements Flow.Subscription {
     private long demand;
     private volatile boolean cancelled;
 
-    Delivery(Executor executor, Flow.Subscriber<? super T> subscriber) {
+    /** @param unreadable is told in the place of an event that cannot be made; if it throws, the subscription ends */
+    Delivery(Executor executor, Consumer<? super CodecException> unreadable, Flow.Subscriber<? super T> subscriber) {
+        this.unreadable = unreadable;
         this.executor = executor;
         this.subscriber = subscriber;
     }
@@ -67,12 +72,23 @@ final class Delivery<T> implements Flow.Subscription {
             if (!backlog.element().sources.hasNext()) {
                 backlog.remove().then.run();
             } else if (demand > 0) {
-                demand--;
-                subscriber.onNext(backlog.element().next());
+                deliverNext();
             } else {
                 return;
             }
         }
+    }
+
+    private void deliverNext() {
+        T event;
+        try {
+            event = backlog.element().next();
+        } catch (CodecException e) {
+            unreadable.accept(e);
+            return;
+        }
+        demand--;
+        subscriber.onNext(event);
     }
 
     <S> void add(Iterable<S> sources, Function<S, T> event, Runnable then) {

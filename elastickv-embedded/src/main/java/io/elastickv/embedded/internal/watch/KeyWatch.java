@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.watch;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
+import io.elastickv.api.CodecException;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.Watch;
 import io.elastickv.api.WatchCursor;
@@ -11,6 +12,7 @@ import io.elastickv.embedded.internal.routing.Store;
 import io.elastickv.embedded.internal.system.Feeds;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,8 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     private final KeySelector keys;
     private final Decoder<K, V> decoder;
     private final @Nullable Cursor start;
+    private final Executor executor;
+    private final Consumer<? super CodecException> unreadable;
 
     /** @param store has the timeout of the calls that block */
     public KeyWatch(ChangePolls polls, Store store, Bytes key, boolean exact, Decoder<K, V> decoder) {
@@ -34,10 +38,23 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
                 store,
                 new KeySelector(key.isEmpty() && !exact ? new byte[0] : ApiMapping.checkKey(key), exact),
                 decoder,
-                null);
+                null,
+                polls.listeners(),
+                failure -> {
+                    throw new CodecException(failure.getMessage() + "; a watch gets past it with skipUnreadable");
+                });
     }
 
-    private KeyWatch(ChangePolls polls, Store store, KeySelector keys, Decoder<K, V> decoder, @Nullable Cursor start) {
+    private KeyWatch(
+            ChangePolls polls,
+            Store store,
+            KeySelector keys,
+            Decoder<K, V> decoder,
+            @Nullable Cursor start,
+            Executor executor,
+            Consumer<? super CodecException> unreadable) {
+        this.executor = executor;
+        this.unreadable = unreadable;
         this.polls = polls;
         this.store = store;
         this.keys = keys;
@@ -55,7 +72,17 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
         if (parsed.watch() != id()) {
             throw new IllegalArgumentException("the cursor is of a watch on other keys");
         }
-        return new KeyWatch<>(polls, store, keys, decoder, parsed);
+        return new KeyWatch<>(polls, store, keys, decoder, parsed, executor, unreadable);
+    }
+
+    @Override
+    public Watch<K, V> skipUnreadable(Consumer<? super CodecException> told) {
+        return new KeyWatch<>(polls, store, keys, decoder, start, executor, Objects.requireNonNull(told));
+    }
+
+    /** With its subscribers called on other threads than the application's. */
+    public Watch<K, V> on(Executor threads) {
+        return new KeyWatch<>(polls, store, keys, decoder, start, threads, unreadable);
     }
 
     @Override
@@ -74,7 +101,7 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
 
     @Override
     public void subscribe(Flow.Subscriber<? super Change<K, V>> subscriber) {
-        Delivery<Change<K, V>> delivery = new Delivery<>(polls.listeners(), Objects.requireNonNull(subscriber));
+        Delivery<Change<K, V>> delivery = new Delivery<>(executor, unreadable, Objects.requireNonNull(subscriber));
         try {
             begin(delivery);
         } catch (ElastickvException e) {
@@ -101,7 +128,7 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
 
     @Override
     public Registration listen(Consumer<? super Change<K, V>> listener, Consumer<? super Throwable> onError) {
-        Delivery<Change<K, V>> delivery = new Delivery<>(polls.listeners(), new Flow.Subscriber<Change<K, V>>() {
+        Delivery<Change<K, V>> delivery = new Delivery<>(executor, unreadable, new Flow.Subscriber<Change<K, V>>() {
             @Override
             public void onSubscribe(Flow.Subscription subscription) {
                 subscription.request(Long.MAX_VALUE);

@@ -18,6 +18,7 @@ public final class Callbacks {
     private final Executor executor;
     private final CallbackBatcher completing;
     private final CallbackBatcher listening;
+    private final CallbackBatcher own;
     private final CallbackBatcher functions;
 
     public Callbacks(NodeConfig config, NodeThreads threads) {
@@ -27,6 +28,7 @@ public final class Callbacks {
         this.completing = new CallbackBatcher(executor);
         this.listening = new CallbackBatcher(executor);
         this.functions = new CallbackBatcher(threads.callbacks());
+        this.own = new CallbackBatcher(threads.callbacks());
     }
 
     /** Runs one task after the other. */
@@ -44,14 +46,19 @@ public final class Callbacks {
         return listening::add;
     }
 
-    /** Runs registered functions; not on the application's executor, whose thread may be the one that waits. */
+    /** Runs what callers may wait for; not on the application's executor, whose thread may be the one that waits. */
+    public Executor own() {
+        return own::add;
+    }
+
+    /** As {@link #own}, for functions on keys, which may be slow. */
     public Executor functions() {
         return functions::add;
     }
 
     /** Begins to look for what was left undone, every now and then. */
     public void begin(NodeThreads threads) {
-        List.of(completing, listening, functions).forEach(batcher -> threads.every(HELP_MILLIS, batcher::help));
+        List.of(completing, listening, own, functions).forEach(batcher -> threads.every(HELP_MILLIS, batcher::help));
         if (chosen != null) {
             threads.every(HELP_MILLIS, chosen::help);
         }
