@@ -134,6 +134,10 @@ final class TransactionAttempt implements Transaction {
         fences.add(fence);
     }
 
+    Set<Bytes> keys() {
+        return keys;
+    }
+
     Set<Fence> fences() {
         return fences;
     }

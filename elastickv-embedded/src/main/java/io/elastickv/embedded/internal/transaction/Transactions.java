@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.routing.Store;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -27,7 +28,11 @@ public final class Transactions implements Store.AcrossSlots {
     /** After so many an attempt locks what it reads, or writers could spoil all of them. */
     private static final int OPTIMISTIC_ATTEMPTS = 3;
 
+    /** One conflict may be chance. */
+    private static final int ATTEMPTS_OUT_OF_TURN = 2;
+
     private final Coordinators coordinators;
+    private final KeyTurns turns = new KeyTurns();
 
     public Transactions(Coordinators coordinators) {
         this.coordinators = coordinators;
@@ -35,6 +40,16 @@ public final class Transactions implements Store.AcrossSlots {
 
     @Override
     public <T extends @Nullable Object> T transact(Store store, Function<Transaction, T> body) {
+        CompletableFuture<Boolean> end = new CompletableFuture<>();
+        try {
+            return untilCommitted(store, body, end);
+        } finally {
+            end.complete(true);
+        }
+    }
+
+    private <T extends @Nullable Object> T untilCommitted(
+            Store store, Function<Transaction, T> body, CompletableFuture<Boolean> end) {
         long deadlineNanos = store.deadlineNanos();
         long beganMillis = coordinators.nowMillis();
         for (int number = 0; ; number++) {
@@ -53,8 +68,18 @@ public final class Transactions implements Store.AcrossSlots {
             } finally {
                 attempt.end();
             }
+            if (number + 1 == ATTEMPTS_OUT_OF_TURN) {
+                awaitTurn(store, turns.take(attempt.keys(), end), deadlineNanos);
+            }
             backOff(store, number, deadlineNanos);
         }
+    }
+
+    /** For half of its time at most, as the one before may be slow. */
+    private static void awaitTurn(Store store, CompletableFuture<List<Boolean>> turn, long deadlineNanos) {
+        Runnable cancel = store.direct().after((deadlineNanos - System.nanoTime()) / 2, () -> turn.complete(List.of()));
+        store.await(false, here -> turn);
+        cancel.run();
     }
 
     private static ReadSet.@Nullable Locking locking(
