@@ -166,7 +166,7 @@ final class Attempts {
         boolean serves = endpoint != null
                 && !endpoint.group().status().failed()
                 && !endpoint.group().status().stateLost(); // it has nothing, until it gets a state
-        String reader = read.attemptsHere == 1 ? readerOfRelieved(read) : null;
+        String reader = read.attemptsHere == 1 ? preferredReader(read) : null;
         read.asked = null;
         boolean here = reader == null ? read.anyStaleness() || !goesRound(read) : reader.equals(self);
         if (endpoint != null && serves && here) {
@@ -245,6 +245,15 @@ final class Attempts {
 
     private static int slotOf(ShardOperation operation) {
         return operation.slot == ShardOperation.NO_SLOT ? RouterProtocol.NO_SLOT : operation.slot;
+    }
+
+    /** A long poll waits at the leader: a follower of a quiet shard hears of a commit tens of milliseconds later. */
+    private @Nullable String preferredReader(ShardOperation.Read read) {
+        if (!LongPoll.mayWait(read.query)) {
+            return readerOfRelieved(read);
+        }
+        String leader = route.leader();
+        return leader != null && calls.reaches(leader) ? leader : null;
     }
 
     private @Nullable String readerOfRelieved(ShardOperation.Read read) {
