@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
@@ -17,6 +18,7 @@ import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** JSON by Jackson. The codecs are thread-safe. */
 public final class JsonCodecs {
@@ -44,6 +46,7 @@ public final class JsonCodecs {
         return JsonMapper.builder()
                 .addModules(new Jdk8Module(), new JavaTimeModule())
                 .addModule(new SimpleModule("elastickv-sorted-sets").setSerializerModifier(new SortedSets()))
+                .addModule(new SimpleModule("elastickv-records").setSerializerModifier(new RecordComponents()))
                 .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
                 .disable(MapperFeature.SORT_CREATOR_PROPERTIES_FIRST)
                 .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
@@ -58,11 +61,23 @@ public final class JsonCodecs {
     private static <T> Codec<T> codec(ObjectMapper mapper, JavaType type) {
         var writer = mapper.writerFor(type);
         var reader = mapper.readerFor(type);
+        var readable = new AtomicBoolean();
         return Codecs.of(
                 type.toCanonical(),
                 value -> {
                     try {
-                        return Bytes.copyOf(writer.writeValueAsBytes(value));
+                        byte[] json = writer.writeValueAsBytes(value);
+                        // Jackson writes classes that it cannot make; better to hear of it before they are stored.
+                        if (!readable.get()) {
+                            readable.set(reader.readValue(json) != null);
+                        }
+                        return Bytes.copyOf(json);
+                    } catch (InvalidDefinitionException e) {
+                        throw new IllegalArgumentException(
+                                type.toCanonical()
+                                        + " cannot be kept as JSON without Jackson's annotations, because of "
+                                        + e.getType(),
+                                e);
                     } catch (IOException e) {
                         throw new IllegalArgumentException("cannot write a " + type.toCanonical(), e);
                     }

@@ -36,6 +36,12 @@ class CodecsTest {
 
     record Dot(int x) implements Shape {}
 
+    record Names(List<String> all, boolean isOpen) {
+        public String getFirst() {
+            return all.get(0);
+        }
+    }
+
     public static final class Bean {
         private int size;
 
@@ -76,6 +82,23 @@ class CodecsTest {
         assertThat(roundTrip(Codecs.json(Key.class), key).toUtf8().replace('"', '\''))
                 .isEqualTo("{'counts':{'y':2,'z':1},'shapes':[{'@type':'dot','x':1},{'@type':'dot','x':2}],"
                         + "'tags':['a','b']}");
+    }
+
+    @Test
+    void jsonLeavesOutTheHelpersOfARecord() {
+
+        assertThat(roundTrip(Codecs.json(Names.class), new Names(List.of(), true))
+                        .toUtf8())
+                .doesNotContain("first");
+    }
+
+    @Test
+    void jsonRefusesToWriteWhatItCouldNotRead() {
+        interface Pet {}
+        record Cat(String name) implements Pet {}
+        record Owner(Pet pet) {}
+        assertThatThrownBy(() -> Codecs.json(Owner.class).encode(new Owner(new Cat("Tom"))))
+                .hasMessageContainingAll("Pet", "annotations");
     }
 
     @Test

@@ -89,8 +89,8 @@ final class CoordinationIT extends ServicesFixture {
     void aWriterMayGoOnAsAReader() {
         FencedReadWriteLock here = node.coordination().readWriteLock("down");
         FencedLock there = client.coordination().lock("down");
-        here.writeLock().lock();
-        here.readLock().lock();
+        assertThat(here.writeLock().tryLock()).isTrue();
+        assertThat(here.readLock().tryLock()).isTrue();
         here.writeLock().unlock();
         assertThatThrownBy(here.writeLock()::unlock).isInstanceOf(IllegalMonitorStateException.class);
         assertThat(there.tryLock()).isFalse();
