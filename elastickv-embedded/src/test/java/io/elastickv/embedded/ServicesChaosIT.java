@@ -3,6 +3,7 @@ package io.elastickv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.workloads.CounterWorkload;
 import io.elastickv.embedded.workloads.ElectionWorkload;
 import io.elastickv.embedded.workloads.LockWorkload;
 import io.elastickv.embedded.workloads.MirrorWorkload;
@@ -32,8 +33,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Locks, elections, watches and transactions, while five processes are partitioned, killed and paused, their shards
- * split, merge and move, and the nodes that call are cut off in the middle of their work.
+ * Locks, elections, watches, functions and transactions, while five processes are partitioned, killed and paused, their
+ * shards split, merge and move, and the nodes that call are cut off in the middle of their work.
  * {@code -Delastickv.chaos.seconds} and {@code .seed} are as for {@link PartitionIT}.
  */
 @Tag("netns")
@@ -111,6 +112,7 @@ final class ServicesChaosIT {
         List<Workload> workloads = List.of(
                 open(new MirrorWorkload(callers, seed)),
                 open(new WatchWorkload(callers, seed)),
+                open(new CounterWorkload(callers, seed)),
                 open(new LockWorkload(callers, seed)),
                 open(new ElectionWorkload(callers, seed)),
                 open(new TransactionWorkload(callers, seed)));

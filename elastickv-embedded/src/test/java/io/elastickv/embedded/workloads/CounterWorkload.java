@@ -1,0 +1,71 @@
+package io.elastickv.embedded.workloads;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.OutcomeUnknownException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * Computations and functions compete for one counter: each that is acknowledged counts once, and none that is refused.
+ */
+public final class CounterWorkload extends Workload {
+    private static final String KEY = "k";
+
+    private final Set<Long> results = ConcurrentHashMap.newKeySet();
+    private final AtomicLong highest = new AtomicLong();
+    private final AtomicLong unknown = new AtomicLong();
+
+    public CounterWorkload(List<ElastickvNode> nodes, long seed) {
+        super(nodes, seed);
+        Codec<Long> numbers = Codecs.int64();
+        nodes.forEach(node -> node.functions().register("add", (entry, argument) -> {
+            entry.set(numbers.encode(entry.value().map(numbers::decode).orElse(0L) + 1));
+            return entry.value().orElseThrow();
+        }));
+        repeat(
+                6,
+                (node, random) ->
+                        count(() -> map(node).merge(KEY, 1L, Long::sum).orElseThrow()));
+        repeat(
+                2,
+                (node, random) -> count(() ->
+                        numbers.decode(node.functions().call("add", map(node).storeKey(KEY), Bytes.empty()))));
+    }
+
+    private static DistributedMap<String, Long> map(ElastickvNode node) {
+        return node.map("counter", Codecs.utf8(), Codecs.int64());
+    }
+
+    private void count(LongSupplier increment) {
+        long before = highest.get();
+        try {
+            long result = increment.getAsLong();
+            expect(results.add(result) && result > before, result + " was given twice, or after " + before);
+            highest.accumulateAndGet(result, Math::max);
+        } catch (OutcomeUnknownException e) {
+            unknown.incrementAndGet();
+        }
+    }
+
+    @Override
+    long check(ElastickvNode node) {
+        long count = map(node).withTimeout(Duration.ofSeconds(30)).get(KEY).orElse(0L);
+        expect(
+                count >= highest.get() && count <= results.size() + unknown.get(),
+                "counted to " + count + " with " + results.size() + " acknowledged");
+        return results.size();
+    }
+
+    @Override
+    public String toString() {
+        return unknown + " of unknown outcome";
+    }
+}
