@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendRequest;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.SnapshotRequired;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Logs that are cut off at their beginning or have lost their end, and the snapshots that help. */
@@ -268,9 +269,18 @@ class RaftSnapshotTest {
         one.crash("n1");
         one.loseMemory("n1", 2);
         one.start("n1");
-        assertThat(one.core("n1").memoryLost()).isFalse();
+        byte[] marker = {42};
+        one.core("n1").markLosses(wallMillis -> Optional.of(marker));
+        // Until the marker is committed: a crash before that must not skip it.
+        assertThat(one.core("n1").memoryLost()).isTrue();
+
         one.elect("n1");
+
         assertThat(one.core("n1").commitIndex()).isEqualTo(3);
+        assertThat(one.core("n1").committedEntries(3, 3, 1_000))
+                .extracting(LogEntry::payload)
+                .containsExactly(marker);
+        assertThat(one.core("n1").memoryLost()).isFalse();
     }
 
     private static Configuration configuration() {
