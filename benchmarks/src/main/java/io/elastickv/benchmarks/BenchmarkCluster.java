@@ -45,9 +45,24 @@ final class BenchmarkCluster implements AutoCloseable {
             StorageEngine storage,
             @Nullable Integer loops,
             @Nullable Long checkpointBytes,
-            @Nullable Tls tls) {
+            @Nullable Tls tls,
+            @Nullable OtherBuild build) {
+        /** For nodes of this build that speak plain text. */
+        Settings(
+                int shards,
+                Durability durability,
+                StorageEngine storage,
+                @Nullable Integer loops,
+                @Nullable Long checkpointBytes) {
+            this(shards, durability, storage, loops, checkpointBytes, null, null);
+        }
+
         Settings with(Tls encryption) {
-            return new Settings(shards, durability, storage, loops, checkpointBytes, encryption);
+            return new Settings(shards, durability, storage, loops, checkpointBytes, encryption, build);
+        }
+
+        Settings with(OtherBuild other) {
+            return new Settings(shards, durability, storage, loops, checkpointBytes, tls, other);
         }
     }
 
@@ -96,6 +111,11 @@ final class BenchmarkCluster implements AutoCloseable {
     /** Starts node {@code i} on what is in its directory, without waiting for anything. */
     void startNode(int i) {
         List<String> seeds = ports.stream().map(port -> "127.0.0.1:" + port).toList();
+        OtherBuild build = settings.build();
+        if (build != null) {
+            nodes[i] = build.start(nameOf(i), ports.get(i), seeds, directoryOf(i), settings);
+            return;
+        }
         Elastickv builder = Elastickv.builder()
                 .name(nameOf(i))
                 .address("127.0.0.1", ports.get(i))

@@ -3,6 +3,7 @@ package io.elastickv.benchmarks;
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.Tls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -11,8 +12,8 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -32,7 +33,8 @@ import picocli.CommandLine.TypeConversionException;
         usageHelpAutoWidth = true,
         subcommands = ElasticCommand.class,
         description = "Measures three nodes in this process: puts and gets by the number of outstanding operations, or "
-                + "what one of --fill, --restart, --rejoin, --checkpoint, --idle, --tls and --services names.")
+                + "what one of --fill, --restart, --rejoin, --checkpoint, --idle, --tls, --services and "
+                + "--against names.")
 public final class BenchmarkMain implements Callable<Integer> {
 
     private static final int MAX_OUTSTANDING = 65_536;
@@ -136,6 +138,12 @@ public final class BenchmarkMain implements Callable<Integer> {
     private boolean services;
 
     @Option(
+            names = "--against",
+            paramLabel = "JAR",
+            description = "Instead: this build in turns with the elastickv-benchmarks.jar of another, as for --tls.")
+    private @Nullable Path against;
+
+    @Option(
             names = "--load",
             paramLabel = "N",
             defaultValue = "64",
@@ -225,13 +233,14 @@ public final class BenchmarkMain implements Callable<Integer> {
                     spec.commandLine(), "--checkpoint-bytes " + checkpointBytes + ": must be positive");
         }
         check("--rounds", rounds, 1, 1000);
-        if (IntStream.of(fill, restart, rejoin, checkpoint, idle ? 1 : 0, tls ? 1 : 0, services ? 1 : 0)
-                        .filter(count -> count > 0)
-                        .count()
-                > 1) {
+        long chosen = Stream.of(fill > 0, restart > 0, rejoin > 0, checkpoint > 0, idle, tls, services, against != null)
+                .filter(given -> given)
+                .count();
+        if (chosen > 1) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--fill, --restart, --rejoin, --checkpoint, --idle, --tls, --services: choose one of them");
+                    "--fill, --restart, --rejoin, --checkpoint, --idle, --tls, --services, --against: "
+                            + "choose one of them");
         }
         Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
         Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-benchmark-");
@@ -246,7 +255,7 @@ public final class BenchmarkMain implements Callable<Integer> {
                 ProcessUsage.machineLoad(),
                 parent);
         BenchmarkCluster.Settings settings =
-                new BenchmarkCluster.Settings(shards, durability, storage, loops, checkpointBytes, null);
+                new BenchmarkCluster.Settings(shards, durability, storage, loops, checkpointBytes);
         System.out.printf(
                 Locale.ROOT, "3 nodes, %d shards, %s, %s, %d B values%n", shards, durability, storage, valueBytes);
         return run(settings, directory) == 0 ? 0 : 1;
@@ -263,8 +272,22 @@ public final class BenchmarkMain implements Callable<Integer> {
         if (services) {
             return new ServicesRun(turns, keys, valueBytes, load).run(settings, directory);
         }
+        ComparisonRun comparison = new ComparisonRun(turns, keys, valueBytes, load);
         if (tls) {
-            return new TlsRun(turns, keys, valueBytes, load).run(settings, directory);
+            BenchmarkCluster.Settings encrypted =
+                    settings.with(Tls.sharedSecret(UUID.randomUUID().toString()));
+            return comparison.run("with TLS and without", encrypted, settings, directory);
+        }
+        if (against != null) {
+            try (OtherBuild other = new OtherBuild(against)) {
+                if (!other.hasLibrary() || loops != null || checkpointBytes != null) {
+                    throw new ParameterException(
+                            spec.commandLine(),
+                            "--against " + against + ": must be an elastickv-benchmarks.jar, and goes with neither"
+                                    + " --loops nor --checkpoint-bytes");
+                }
+                return comparison.run("of this build and the other", settings, settings.with(other), directory);
+            }
         }
         if (fill > 0) {
             return new FillRun(fill, valueBytes).run(settings, directory);

@@ -18,10 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchmarkIT {
 
     private static final BenchmarkCluster.Settings SETTINGS =
-            new BenchmarkCluster.Settings(3, Durability.FSYNC, StorageEngine.OFF_HEAP, 1, null, null);
+            new BenchmarkCluster.Settings(3, Durability.FSYNC, StorageEngine.OFF_HEAP, 1, null);
 
     private static final BenchmarkCluster.Settings FREQUENT_CHECKPOINTS =
-            new BenchmarkCluster.Settings(3, Durability.FSYNC, StorageEngine.HEAP, 1, 100_000L, null);
+            new BenchmarkCluster.Settings(3, Durability.FSYNC, StorageEngine.HEAP, 1, 100_000L);
 
     @TempDir
     private Path directory;

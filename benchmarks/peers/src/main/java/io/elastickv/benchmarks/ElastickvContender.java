@@ -16,7 +16,7 @@ final class ElastickvContender implements Contender {
 
     ElastickvContender(Path directory) throws IOException {
         BenchmarkCluster.Settings defaults =
-                new BenchmarkCluster.Settings(8, Durability.FSYNC, StorageEngine.OFF_HEAP, null, null, null);
+                new BenchmarkCluster.Settings(8, Durability.FSYNC, StorageEngine.OFF_HEAP, null, null);
         stores = BenchmarkCluster.start(defaults, directory).stores();
     }
 

@@ -2,25 +2,24 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
-import io.elastickv.embedded.Tls;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** What TLS between the nodes costs. Calls go to any node, so that most of them cross the network as well. */
-record TlsRun(Turns turns, int keyCount, int valueBytes, int outstanding) {
+/** Puts and gets of two clusters in turns. Calls go to any node, so that most of them cross the network as well. */
+record ComparisonRun(Turns turns, int keyCount, int valueBytes, int outstanding) {
+
     /** Returns how many operations failed. */
-    long run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
+    long run(String what, BenchmarkCluster.Settings measured, BenchmarkCluster.Settings baseline, Path directory)
+            throws IOException, InterruptedException {
         Bytes[] keys = Workload.keys(keyCount);
         Bytes value = Workload.value(0, valueBytes);
-        try (BenchmarkCluster plain = BenchmarkCluster.start(settings, directory.resolve("plain"));
-                BenchmarkCluster tls = BenchmarkCluster.start(
-                        settings.with(Tls.sharedSecret(UUID.randomUUID().toString())), directory.resolve("tls"))) {
+        try (BenchmarkCluster one = BenchmarkCluster.start(measured, directory.resolve("measured"));
+                BenchmarkCluster other = BenchmarkCluster.start(baseline, directory.resolve("baseline"))) {
             Call put = (store, key) -> store.put(key, value);
             Call get = AsyncKeyValueStore::get;
-            turns.compare("puts with TLS and without", () -> load(tls, keys, put), () -> load(plain, keys, put));
-            turns.compare("gets with TLS and without", () -> load(tls, keys, get), () -> load(plain, keys, get));
+            turns.compare("puts " + what, () -> load(one, keys, put), () -> load(other, keys, put));
+            turns.compare("gets " + what, () -> load(one, keys, get), () -> load(other, keys, get));
         }
         return turns.failed();
     }

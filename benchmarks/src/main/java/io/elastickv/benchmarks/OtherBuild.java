@@ -1,0 +1,59 @@
+package io.elastickv.benchmarks;
+
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.Elastickv;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * The library of another commit in this process, from its jar of the benchmarks. Only the API and the log are shared
+ * with it.
+ */
+final class OtherBuild extends URLClassLoader {
+    OtherBuild(Path jar) throws IOException {
+        super(new URL[] {jar.toUri().toURL()}, getPlatformClassLoader());
+    }
+
+    @Override
+    protected Class<?> findClass(String name) throws ClassNotFoundException {
+        return name.startsWith("io.elastickv.api.") || name.startsWith("org.slf4j.")
+                ? Class.forName(name)
+                : super.findClass(name);
+    }
+
+    boolean hasLibrary() {
+        return findResource(Elastickv.class.getName().replace('.', '/') + ".class") != null;
+    }
+
+    ElastickvNode start(String name, int port, List<String> seeds, Path directory, BenchmarkCluster.Settings settings) {
+        Thread thread = Thread.currentThread();
+        ClassLoader before = thread.getContextClassLoader();
+        thread.setContextClassLoader(this);
+        try {
+            Class<?> type = loadClass(Elastickv.class.getName());
+            Object builder = type.getMethod("builder").invoke(null);
+            type.getMethod("name", String.class).invoke(builder, name);
+            type.getMethod("address", String.class, int.class).invoke(builder, "127.0.0.1", port);
+            type.getMethod("seeds", String[].class).invoke(builder, (Object) seeds.toArray(String[]::new));
+            type.getMethod("dataDirectory", Path.class).invoke(builder, directory);
+            type.getMethod("shards", int.class).invoke(builder, settings.shards());
+            choose(builder, "durability", settings.durability());
+            choose(builder, "storage", settings.storage());
+            return (ElastickvNode) type.getMethod("start").invoke(builder);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("no node of " + getURLs()[0] + " can be started", e);
+        } finally {
+            thread.setContextClassLoader(before);
+        }
+    }
+
+    private void choose(Object builder, String setting, Enum<?> choice) throws ReflectiveOperationException {
+        Class<?> type = loadClass(choice.getDeclaringClass().getName());
+        builder.getClass()
+                .getMethod(setting, type)
+                .invoke(builder, type.getField(choice.name()).get(null));
+    }
+}
