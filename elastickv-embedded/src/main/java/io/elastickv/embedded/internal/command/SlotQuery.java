@@ -7,10 +7,10 @@ import java.util.List;
 /** The queries of maps, watches, locks and transactions. */
 public sealed interface SlotQuery extends Query.OnSlot {
     /**
-     * Reads entries of a map, in the order of slots and then keys, behind {@code afterKey} in {@code slot}. Answered by
-     * {@link SlotAnswer.Entries}.
+     * Reads entries of a map, in the order of slots and then keys, behind {@code afterKey} in {@code slot} and up to
+     * {@code lastSlot}. Answered by {@link SlotAnswer.Entries}.
      */
-    record Entries(int slot, byte[] afterKey, byte[] prefix, Detail detail) implements SlotQuery {
+    record Entries(int slot, byte[] afterKey, int lastSlot, byte[] prefix, Detail detail) implements SlotQuery {
         private static final List<Detail> DETAILS = List.of(Detail.COUNT, Detail.KEYS, Detail.VALUES);
 
         /** How much is told of them. */
@@ -27,11 +27,15 @@ public sealed interface SlotQuery extends Query.OnSlot {
 
         @Override
         public void writeBody(ByteWriter out) {
-            out.putVarint(slot).putBytes(afterKey).putBytes(prefix).putByte(DETAILS.indexOf(detail));
+            out.putVarint(slot)
+                    .putBytes(afterKey)
+                    .putVarint(lastSlot)
+                    .putBytes(prefix)
+                    .putByte(DETAILS.indexOf(detail));
         }
 
         static Entries read(ByteReader in) {
-            return new Entries(Fields.slot(in), Fields.key(in), Fields.key(in), in.getOneOf(DETAILS));
+            return new Entries(Fields.slot(in), Fields.key(in), Fields.slot(in), Fields.key(in), in.getOneOf(DETAILS));
         }
     }
 

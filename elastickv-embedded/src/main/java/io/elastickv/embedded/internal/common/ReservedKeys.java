@@ -54,6 +54,16 @@ public final class ReservedKeys {
         return startsWith(key, MAP);
     }
 
+    /** How many of these bytes are the {@link #mapPrefix} of a map; 0 if they do not begin with a whole one. */
+    public static int mapPrefixLength(byte[] key) {
+        for (int i = isOfMap(key) ? MAP.length : key.length; i < key.length; i++) {
+            if (key[i] == ':') {
+                return i + 1;
+            }
+        }
+        return 0;
+    }
+
     public static boolean isSystem(byte[] key) {
         return startsWith(key, SYSTEM)
                 && key.length >= NAME_OFFSET + Integer.BYTES

@@ -1,13 +1,15 @@
 package io.elastickv.embedded.internal.map;
 
+import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.SlotQuery.Entries.Detail;
+import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.Store;
 import io.elastickv.embedded.internal.watch.EntryPage;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Goes through all pages of a map, one after the other. */
+/** Goes through all pages of a map. */
 final class MapPages {
     private final Store store;
     private final byte[] prefix;
@@ -17,10 +19,17 @@ final class MapPages {
         this.prefix = prefix;
     }
 
+    /** Asks all shards at once, as these pages are small. */
     CompletableFuture<Long> count() {
-        return sum(Detail.COUNT, page -> CompletableFuture.completedFuture(page.count()));
+        return Futures.all(store.byOwner(0, KeySlot.COUNT - 1).stream()
+                        .map(slots -> sum(
+                                EntryPage.ofMap(prefix, Detail.COUNT, slots),
+                                page -> CompletableFuture.completedFuture(page.count()),
+                                0)))
+                .thenApply(counts -> counts.stream().mapToLong(Long::longValue).sum());
     }
 
+    /** One page after the other. */
     CompletableFuture<Long> sum(Detail detail, Function<EntryPage, CompletableFuture<Long>> each) {
         return sum(EntryPage.ofMap(prefix, detail), each, 0);
     }

@@ -35,6 +35,12 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
         return (int) Math.min(map.size(), Integer.MAX_VALUE);
     }
 
+    /** The inherited one counts all entries. */
+    @Override
+    public boolean isEmpty() {
+        return !map.entries().iterator().hasNext();
+    }
+
     @Override
     public boolean containsKey(Object key) {
         return map.containsKey((K) key);

@@ -5,10 +5,10 @@ import io.elastickv.api.Batch;
 import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
-import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
+import io.elastickv.api.SlotRange;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
@@ -21,6 +21,7 @@ import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -103,16 +104,18 @@ public final class Store {
         return new Store(router, executor, timeoutNanos, acrossSlots, requests);
     }
 
-    /** Where the run of slots ends that has one owner with {@code slot}, as far as is known. */
-    public int lastSlotWith(int slot) {
+    /** These slots in order, divided as their owners are, as far as is known: for asking all of those at once. */
+    public List<SlotRange> byOwner(int first, int last) {
         RouteTable table = router.table();
+        if (first > last) {
+            return List.of();
+        }
         return table == null
-                ? KeySlot.COUNT - 1
+                ? List.of(new SlotRange(first, last))
                 : table.runs().stream()
-                        .mapToInt(RouteTable.Run::last)
-                        .filter(last -> last >= slot)
-                        .min()
-                        .orElseThrow();
+                        .filter(run -> run.last() >= first && run.first() <= last)
+                        .map(run -> new SlotRange(Math.max(first, run.first()), Math.min(last, run.last())))
+                        .toList();
     }
 
     /** Blocks for what {@code call} begins with the store that it is given; see {@link CallerThread}. */

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.storage.KeyIndex;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
@@ -37,8 +38,9 @@ final class SlotQueries {
         } else if (query instanceof SlotQuery.Observe observe) {
             return observe(state, observe, version, now);
         }
-        int last = state.owned.endOfRun(query.slot());
-        QueryResult page = entries(state.store, (SlotQuery.Entries) query, last, now);
+        SlotQuery.Entries asked = (SlotQuery.Entries) query;
+        int last = Math.min(asked.lastSlot(), state.owned.endOfRun(asked.slot()));
+        QueryResult page = entries(state.store, asked, last, now);
         state.store.checkKept(last);
         return page;
     }
@@ -72,9 +74,12 @@ final class SlotQueries {
         List<Piece.Entry> found = new ArrayList<>();
         long count = 0;
         long bytes = 0;
-        for (int slot = query.slot(); slot <= last; slot++) {
+        KeyIndex index = store.index();
+        for (int slot = index.nextSlot(query.slot(), query.prefix());
+                slot <= last;
+                slot = index.nextSlot(slot + 1, query.prefix())) {
             byte[] key = slot == query.slot() ? query.afterKey() : NOTHING;
-            while ((key = store.index().next(slot, query.prefix(), key)) != null) {
+            while ((key = index.next(slot, query.prefix(), key)) != null) {
                 StoredValue value = query.detail() == Detail.VALUES
                         ? store.get(slot, key).value()
                         : withoutValue(store.describe(slot, key).value());

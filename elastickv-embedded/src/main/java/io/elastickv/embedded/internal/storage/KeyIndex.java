@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,6 +17,8 @@ public final class KeyIndex {
     /** A node of the skip list, its part of the upper levels, and the header of the array. */
     private static final int KEY_OVERHEAD_BYTES = 56;
 
+    private static final byte[] START = {};
+
     private static final class OfSlot {
         final ConcurrentSkipListSet<byte[]> keys = new ConcurrentSkipListSet<>(Arrays::compareUnsigned);
         int systemKeys;
@@ -25,11 +28,13 @@ public final class KeyIndex {
     private final int firstSlot;
     private final AtomicReferenceArray<@Nullable OfSlot> slots;
     private final StoredBytes.Account account = StoredBytes.HEAP.open();
+    private final MapSlots mapSlots;
     private volatile boolean used;
 
     KeyIndex(int firstSlot, int lastSlot) {
         this.firstSlot = firstSlot;
         this.slots = new AtomicReferenceArray<>(lastSlot - firstSlot + 1);
+        this.mapSlots = new MapSlots(firstSlot, lastSlot, account);
     }
 
     /** A key has come ({@code change} is 1) or gone (-1). */
@@ -49,14 +54,27 @@ public final class KeyIndex {
         } else {
             index.keys.remove(key);
         }
+        ByteKey map = mapOf(key);
+        if (map != null && change > 0) {
+            mapSlots.add(map, slot);
+        } else if (map != null && next(slot, map.bytes, START) == null) {
+            mapSlots.remove(map, slot);
+        }
         long bytes = (long) change * (KEY_OVERHEAD_BYTES + key.length);
         index.systemKeys += system ? change : 0;
         index.bytes += bytes;
         account.add(bytes);
     }
 
+    /** Null unless these bytes begin with the whole prefix of a map. */
+    private static @Nullable ByteKey mapOf(byte[] key) {
+        int length = ReservedKeys.mapPrefixLength(key);
+        return length == 0 ? null : new ByteKey(Arrays.copyOf(key, length));
+    }
+
     /** Hands slots over, or with null forgets them. */
     void moveTo(@Nullable KeyIndex to, int first, int last) {
+        mapSlots.moveTo(to == null ? null : to.mapSlots, first, last);
         for (int slot = first; used && slot <= last; slot++) {
             OfSlot index = slots.getAndSet(slot - firstSlot, null);
             if (index != null) {
@@ -90,12 +108,21 @@ public final class KeyIndex {
         return key != null && ReservedKeys.startsWith(key, prefix) ? key : null;
     }
 
-    /** Up to {@code limit} keys with this prefix, in the order of their slots. */
+    /** The first slot from {@code slot} on that may have keys with this prefix; it may be beyond the last one. */
+    public int nextSlot(int slot, byte[] prefix) {
+        ByteKey map = mapOf(prefix);
+        return map == null ? slot : mapSlots.next(map, slot);
+    }
+
+    /** Up to {@code limit} keys with this prefix, in the order of their slots. For the apply thread. */
     public List<byte[]> keys(int first, int last, byte[] prefix, int limit) {
         List<byte[]> found = new ArrayList<>();
-        byte[] start = {};
-        for (int slot = first; used && slot <= last; slot++) {
-            for (byte[] key = next(slot, prefix, start);
+        boolean system = !ReservedKeys.isOfMap(prefix);
+        for (int slot = nextSlot(first, prefix); used && slot <= last; slot = nextSlot(slot + 1, prefix)) {
+            if (system && systemKeys(slot, slot) == 0) {
+                continue;
+            }
+            for (byte[] key = next(slot, prefix, START);
                     key != null && found.size() < limit;
                     key = next(slot, prefix, key)) {
                 found.add(key);

@@ -70,10 +70,17 @@ public final class ChangePolls {
     /** The cursor behind the latest changes. */
     CompletableFuture<Cursor> now(Store by, KeySelector keys) {
         int first = keys.exact() ? KeySlot.of(keys.bytes()) : 0;
-        return heads(by, keys, first, keys.exact() ? first : KeySlot.COUNT - 1, new ArrayList<>());
+        int last = keys.exact() ? first : KeySlot.COUNT - 1;
+        return Futures.all(by.byOwner(first, last).stream()
+                        .map(slots -> heads(by, keys, slots.first(), slots.last(), new ArrayList<>())))
+                .thenApply(all -> new Cursor(
+                        clusterId(),
+                        Feeds.idOf(keys).getMostSignificantBits(),
+                        all.stream().flatMap(List::stream).toList()));
     }
 
-    private CompletableFuture<Cursor> heads(Store by, KeySelector keys, int first, int last, List<CursorRange> found) {
+    private static CompletableFuture<List<CursorRange>> heads(
+            Store by, KeySelector keys, int first, int last, List<CursorRange> found) {
         return ask(
                         by,
                         new SlotQuery.Changes(keys, List.of(new CursorRange(first, last, ChangePosition.NOW))),
@@ -83,8 +90,7 @@ public final class ChangePolls {
                     int reached = found.get(found.size() - 1).last();
                     return reached < last
                             ? heads(by, keys, reached + 1, last, found)
-                            : CompletableFuture.completedFuture(
-                                    new Cursor(clusterId(), Feeds.idOf(keys).getMostSignificantBits(), found));
+                            : CompletableFuture.completedFuture(found);
                 });
     }
 

@@ -87,10 +87,7 @@ final class ChangeStream<K, V> {
         List<CursorRange> watched = cursor.ranges();
         int first = Math.max(from, watched.get(0).first());
         int last = Math.min(to, watched.get(watched.size() - 1).last());
-        for (int slot = first, end; slot <= last; slot = end + 1) {
-            end = Math.min(last, polls.store().lastSlotWith(slot));
-            poll(slot, end);
-        }
+        polls.store().byOwner(first, last).forEach(slots -> poll(slots.first(), slots.last()));
     }
 
     private void poll(int first, int last) {

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.watch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.ScanCursor;
+import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.command.KeySelector;
@@ -46,7 +47,12 @@ public record EntryPage(
 
     /** The first page of keys of maps, by their index; each page is from one shard. */
     public static Source ofMap(byte[] prefix, SlotQuery.Entries.Detail detail) {
-        return indexed(new SlotQuery.Entries(0, new byte[0], prefix, detail));
+        return ofMap(prefix, detail, new SlotRange(0, KeySlot.COUNT - 1));
+    }
+
+    /** The same within some slots. */
+    public static Source ofMap(byte[] prefix, SlotQuery.Entries.Detail detail, SlotRange slots) {
+        return indexed(new SlotQuery.Entries(slots.first(), new byte[0], slots.last(), prefix, detail));
     }
 
     /** The first page of any keys. */
@@ -70,10 +76,14 @@ public record EntryPage(
                     return new EntryPage(
                             page.count(),
                             entries,
-                            page.nextSlot() == KeySlot.COUNT
+                            page.nextSlot() > query.lastSlot()
                                     ? null
                                     : indexed(new SlotQuery.Entries(
-                                            page.nextSlot(), page.afterKey(), query.prefix(), query.detail())));
+                                            page.nextSlot(),
+                                            page.afterKey(),
+                                            query.lastSlot(),
+                                            query.prefix(),
+                                            query.detail())));
                 }));
     }
 
