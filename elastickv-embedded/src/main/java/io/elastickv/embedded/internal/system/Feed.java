@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.system;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.CursorRange;
-import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,14 +19,8 @@ final class Feed {
     private static final long PART_BYTES = 256 << 10;
     private static final long ANSWER_BYTES = 4 << 20;
 
-    final KeySelector keys;
-
     /** By their first slots. */
     final TreeMap<Integer, History> histories = new TreeMap<>();
-
-    Feed(KeySelector keys) {
-        this.keys = keys;
-    }
 
     @Nullable
     History at(int slot) {

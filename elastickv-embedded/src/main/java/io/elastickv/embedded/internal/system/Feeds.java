@@ -41,7 +41,7 @@ public final class Feeds {
     private final Waiters waiters;
     private final Map<UUID, Feed> feeds = new TreeMap<>();
     private final Map<ByteKey, Feed> ofKeys = new HashMap<>();
-    private final List<Feed> ofPrefixes = new ArrayList<>();
+    private final PrefixIndex<Feed> ofPrefixes = new PrefixIndex<>();
     private final List<Pending> pending = new ArrayList<>();
     private int ordinal;
     private long bytes;
@@ -71,11 +71,11 @@ public final class Feeds {
 
     private Feed feedOf(KeySelector keys) {
         return feeds.computeIfAbsent(idOf(keys), id -> {
-            Feed feed = new Feed(keys);
+            Feed feed = new Feed();
             if (keys.exact()) {
                 ofKeys.put(new ByteKey(keys.bytes()), feed);
             } else {
-                ofPrefixes.add(feed);
+                ofPrefixes.put(keys.bytes(), feed);
             }
             return feed;
         });
@@ -135,11 +135,7 @@ public final class Feeds {
         }
         KeyChange change = new KeyChange(new ChangePosition(entries.version(), ordinal++), kind, key, value);
         note(ofKeys.isEmpty() ? null : ofKeys.get(new ByteKey(key)), slot, change);
-        for (Feed feed : ofPrefixes) {
-            if (feed.keys.matches(key)) {
-                note(feed, slot, change);
-            }
-        }
+        ofPrefixes.forEachOf(key, feed -> note(feed, slot, change));
     }
 
     private void note(@Nullable Feed feed, int slot, KeyChange change) {
@@ -198,7 +194,7 @@ public final class Feeds {
                 feedOf(history.keys).histories.remove(history.first);
             }
         }
-        List.of(feeds.values(), ofKeys.values(), ofPrefixes)
+        List.of(feeds.values(), ofKeys.values(), ofPrefixes.values())
                 .forEach(all -> all.removeIf(feed -> feed.histories.isEmpty()));
         recount();
     }
@@ -229,7 +225,8 @@ public final class Feeds {
     }
 
     public SlotAnswer.Changes read(SlotQuery.Changes query, long version, long nowMillis) {
-        Feed feed = feeds.get(idOf(query.keys()));
+        byte[] keys = query.keys().bytes();
+        Feed feed = query.keys().exact() ? ofKeys.get(new ByteKey(keys)) : ofPrefixes.get(keys);
         return feed == null ? Feed.UNWATCHED : feed.read(query.ranges(), entries.lastSlot, version, nowMillis);
     }
 }
