@@ -94,7 +94,9 @@ final class TicketLease implements Grant {
     }
 
     private void tickLater() {
-        cancelTick = store.after(token == 0 ? leaseNanos / 4 : Math.min(leaseNanos / 4, leftNanos()), this::tick);
+        // At a multiple of a twentieth of the lease, so that the renewals of many tickets share rounds.
+        long pauseNanos = leaseNanos / 4 - Math.floorMod(System.nanoTime(), leaseNanos / 20);
+        cancelTick = store.after(token == 0 ? pauseNanos : Math.min(pauseNanos, leftNanos()), this::tick);
     }
 
     private void tick() {

@@ -19,6 +19,9 @@ final class LongPoll implements ShardEndpoint.QueryReply {
     /** Half of the time after which the asker takes the replica for silent. */
     private static final long WAIT_NANOS = 1_000_000_000L;
 
+    /** Polls end at multiples of this, so that their answers and the next polls share frames and rounds. */
+    private static final long GRID_NANOS = WAIT_NANOS / 8;
+
     private final EventLoop loop;
     private final ShardStateMachine machine;
     private final Query query;
@@ -66,7 +69,7 @@ final class LongPoll implements ShardEndpoint.QueryReply {
                         reply.answered(nothingYet);
                     }
                 },
-                loop.nowNanos() + WAIT_NANOS);
+                Math.floorDiv(loop.nowNanos() + WAIT_NANOS, GRID_NANOS) * GRID_NANOS);
     }
 
     @Override
