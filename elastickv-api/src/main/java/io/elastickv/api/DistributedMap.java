@@ -32,7 +32,8 @@ public interface DistributedMap<K, V> {
 
     /**
      * The same map as a cache: soon after writes through it have made it larger, about those entries are removed that
-     * were written longest ago, down to nine tenths of {@code entries}.
+     * were written longest ago, down to nine tenths of {@code entries}. Writers who are faster than that are slowed
+     * down.
      */
     DistributedMap<K, V> withMaxSize(long entries);
 

@@ -8,6 +8,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.CodecException;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.Grant;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.NearCache;
 import io.elastickv.embedded.internal.common.ReservedKeys;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -96,6 +98,46 @@ final class MapsIT extends ServicesFixture {
         map.put("newest", 1L);
         await().atMost(PATIENCE).until(() -> map.size() == 90);
         assertThat(map.containsKey("newest")).isTrue();
+    }
+
+    @Test
+    void writersWhoAreFasterThanTheEvictionWaitForIt() {
+        AtomicLong batches = new AtomicLong();
+        onAllNodes(60, through -> {
+            DistributedMap<String, Long> map = numbers(through, "flooded").withMaxSize(1_000);
+            long batch = batches.incrementAndGet();
+            map.putAll(LongStream.range(0, 250).boxed().collect(Collectors.toMap(i -> batch + "/" + i, i -> i)));
+            // The bound, and for each of four nodes its slack and the writes under way; and a count is of no one
+            // moment.
+            assertThat(map.size()).isLessThan(1_000 + 4 * (1_000 + 250) + 2_000);
+        });
+        await().atMost(PATIENCE).until(() -> numbers(node, "flooded").size() <= 1_000);
+    }
+
+    @Test
+    void aWriteThatWaitsForAnEvictionInVainStillSucceedsInTime() throws Exception {
+        DistributedMap<String, Long> map =
+                numbers(node, "stuck").withMaxSize(10).withTimeout(Duration.ofSeconds(2));
+        numbers(node, "stuck").putAll(entries(2_000));
+        try (Grant asIfAnotherNodeEvicted =
+                client.coordination().semaphore("ekv.eviction:stuck", 1).acquire()) {
+            await().until(() -> millisOf(() -> map.put("k", 1L)) > 500);
+            assertThat(millisOf(() -> node.store()
+                            .withTimeout(Duration.ofSeconds(2))
+                            .transact(tx -> {
+                                tx.put(map, "k", 2L);
+                                return true;
+                            })))
+                    .isBetween(500L, 2_000L);
+            assertThat(map.get("k")).contains(2L);
+        }
+        await().atMost(PATIENCE).until(() -> map.size() <= 10);
+    }
+
+    private static long millisOf(Runnable call) {
+        long beganNanos = System.nanoTime();
+        call.run();
+        return Duration.ofNanos(System.nanoTime() - beganNanos).toMillis();
     }
 
     @Test

@@ -80,9 +80,10 @@ public final class Coordinator implements AutoCloseable {
         });
     }
 
-    /** Does not wait. */
+    /** Does not wait. Idempotent. */
     @Override
     public void close() {
         locks.forEach(part -> Futures.ignore(part.abort(), "unlocking"));
+        locks.clear();
     }
 }

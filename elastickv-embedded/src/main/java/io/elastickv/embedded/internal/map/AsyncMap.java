@@ -212,7 +212,7 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     }
 
     private CompletableFuture<WriteResult> write(Bytes at, V value, PutOptions options) {
-        return map.bounded(raw.put(at, format.encode(value), options));
+        return map.bounded(store, 1, raw.put(at, format.encode(value), options));
     }
 
     private CompletableFuture<Long> putFrom(List<Map.Entry<Bytes, Bytes>> entries, int from) {
@@ -225,7 +225,8 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
         }
         return puts.isEmpty()
                 ? CompletableFuture.completedFuture((long) from)
-                : map.bounded(Futures.all(puts.stream())).thenCompose(done -> putFrom(entries, from + done.size()));
+                : map.bounded(store, puts.size(), Futures.all(puts.stream()))
+                        .thenCompose(done -> putFrom(entries, from + done.size()));
     }
 
     private static Long partly(Throwable failure) {
@@ -244,7 +245,7 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
             return queued.whenCompleteAsync((done, failure) -> {}, store::callback);
         };
         Futures.consume(
-                map.bounded(queues.isBusy(at) ? inTurn.get() : attempt(at, function, deadlineNanos, inTurn)),
+                map.bounded(store, 1, queues.isBusy(at) ? inTurn.get() : attempt(at, function, deadlineNanos, inTurn)),
                 result::complete,
                 result::completeExceptionally);
         return result;

@@ -8,6 +8,7 @@ import io.elastickv.api.NearCache;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.Store;
 import io.elastickv.embedded.internal.watch.Decoder;
@@ -57,15 +58,38 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
         return expiry == null ? otherwise : expiry;
     }
 
-    /** Something was written that may have made the map larger. */
-    public void written() {
-        if (bound != null) {
-            services.bounds().written(bound);
+    /**
+     * Entries were written that may have made the map larger. Completes where the futures of {@code by} do, once its
+     * eviction has caught up; but early enough for the write's call to end in time.
+     */
+    public CompletableFuture<Boolean> written(Store by, int entries, long deadlineNanos) {
+        if (bound == null) {
+            return CompletableFuture.completedFuture(true);
         }
+        CompletableFuture<Boolean> room = services.bounds().written(bound, entries);
+        if (room.isDone()) {
+            return room;
+        }
+        CompletableFuture<Boolean> over = new CompletableFuture<>();
+        Runnable cancel = by.after((deadlineNanos - System.nanoTime()) / 2, () -> over.complete(false));
+        Futures.ignore(
+                room.thenRun(() -> {
+                    cancel.run();
+                    by.callback(() -> over.complete(true));
+                }),
+                "waking a writer");
+        return over;
     }
 
-    <T> CompletableFuture<T> bounded(CompletableFuture<T> write) {
-        return bound == null ? write : write.whenComplete((result, failure) -> written());
+    /** Ends as {@code write} does, after {@link #written}. A write that fails may have been applied too. */
+    <T> CompletableFuture<T> bounded(Store by, int entries, CompletableFuture<T> write) {
+        if (bound == null) {
+            return write;
+        }
+        long deadlineNanos = by.deadlineNanos();
+        return write.handle((result, failure) -> true)
+                .thenCompose(ended -> written(by, entries, deadlineNanos))
+                .thenCompose(room -> write);
     }
 
     private <T> T await(boolean changes, Function<AsyncMap<K, V>, CompletableFuture<T>> call) {

@@ -12,7 +12,9 @@ import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.commit.SlotBatches;
 import io.elastickv.embedded.internal.map.StoreMap;
 import io.elastickv.embedded.internal.routing.ApiMapping;
+import io.elastickv.embedded.internal.routing.Store;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** One run of a transaction's body: it reads from the cluster, and keeps its writes. */
@@ -27,7 +30,7 @@ final class TransactionAttempt implements Transaction {
     private final ReadSet reads;
     private final Map<Bytes, Command.Step> writes = new LinkedHashMap<>();
     private final Set<Fence> fences = new LinkedHashSet<>();
-    private final Set<StoreMap<?, ?>> maps = new HashSet<>();
+    private final Map<StoreMap<?, ?>, Integer> putsByMap = new HashMap<>();
     private final Set<Bytes> keys = new HashSet<>();
     private long bytes;
     private boolean spoilt;
@@ -113,7 +116,7 @@ final class TransactionAttempt implements Transaction {
     public <K, V> void put(DistributedMap<K, V> map, K key, V value) {
         StoreMap<K, V> own = own(map);
         put(map.storeKey(key), own.format().encode(value), own.expiryOr(Expiry.never()));
-        maps.add(own);
+        putsByMap.merge(own, 1, Integer::sum);
     }
 
     private static <K, V> StoreMap<K, V> own(DistributedMap<K, V> map) {
@@ -155,7 +158,16 @@ final class TransactionAttempt implements Transaction {
         return batches;
     }
 
-    void committed() {
-        maps.forEach(StoreMap::written);
+    /** Waits as other writers of bounded maps do. An interrupt ends only that: the commit stands. */
+    void committed(Store store, long deadlineNanos) {
+        putsByMap.forEach((map, puts) -> {
+            try {
+                map.written(store.direct(), puts, deadlineNanos).get();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            } catch (ExecutionException e) {
+                throw new AssertionError("waiting for room does not fail", e);
+            }
+        });
     }
 }

@@ -58,7 +58,7 @@ public final class Transactions implements Store.AcrossSlots {
                     new ReadSet(store, deadlineNanos, locking(number, coordinator, Coordinator.Purpose.UPDATE)));
             try (coordinator) {
                 T result = body.apply(attempt);
-                if (!attempt.isSpoilt() && commits(store, attempt, coordinator)) {
+                if (!attempt.isSpoilt() && commits(store, attempt, coordinator, deadlineNanos)) {
                     return result;
                 }
             } catch (RuntimeException e) {
@@ -91,10 +91,12 @@ public final class Transactions implements Store.AcrossSlots {
         store.await(false, here -> here.backOff(attempt, deadlineNanos));
     }
 
-    private static boolean commits(Store store, TransactionAttempt attempt, Coordinator coordinator) {
+    private static boolean commits(
+            Store store, TransactionAttempt attempt, Coordinator coordinator, long deadlineNanos) {
         SlotBatches batches = attempt.toBatches();
         if (batches == null || TwoPhaseCommit.isApplied(store.await(true, here -> coordinator.commit(batches)))) {
-            attempt.committed();
+            coordinator.close(); // its locks must not hold up the eviction that it may wait for
+            attempt.committed(store, deadlineNanos);
             return true;
         }
         for (Fence fence : attempt.fences()) {
