@@ -102,6 +102,8 @@
         <awaitility.version>4.3.0</awaitility.version>
         <assertj.version>3.27.7</assertj.version>
         <archunit.version>1.5.0</archunit.version>
+        <guava-testlib.version>33.8.0-jre</guava-testlib.version>
+        <reactive-streams.version>1.0.4</reactive-streams.version>
         <jedis.version>7.5.3</jedis.version>
         <lettuce.version>6.8.2.RELEASE</lettuce.version>
 

@@ -10,6 +10,7 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Hands events to one subscriber as it asks for them. All that concerns a subscription runs here as a task, one after
@@ -28,9 +29,10 @@ final class Delivery<T> implements Flow.Subscription {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger submitted = new AtomicInteger();
     private final Queue<Batch<?, T>> backlog = new ArrayDeque<>();
-    private final Flow.Subscriber<? super T> subscriber;
     private long demand;
-    private volatile boolean cancelled;
+
+    /** Null once it has ended: a poll that is still under way must not keep the subscriber in memory. */
+    private volatile Flow.@Nullable Subscriber<? super T> subscriber;
 
     /** @param unreadable is told in the place of an event that cannot be made; if it throws, the subscription ends */
     Delivery(Executor executor, Consumer<? super CodecException> unreadable, Flow.Subscriber<? super T> subscriber) {
@@ -40,7 +42,14 @@ final class Delivery<T> implements Flow.Subscription {
     }
 
     void start() {
-        submit(() -> subscriber.onSubscribe(this));
+        submit(() -> tell(present -> present.onSubscribe(this)));
+    }
+
+    private void tell(Consumer<Flow.Subscriber<? super T>> signal) {
+        Flow.Subscriber<? super T> present = subscriber;
+        if (present != null) {
+            signal.accept(present);
+        }
     }
 
     void submit(Runnable task) {
@@ -54,7 +63,7 @@ final class Delivery<T> implements Flow.Subscription {
     private void runNext() {
         Runnable task = tasks.remove();
         try {
-            if (!cancelled) {
+            if (!isCancelled()) {
                 task.run();
                 deliver();
             }
@@ -68,7 +77,7 @@ final class Delivery<T> implements Flow.Subscription {
     }
 
     private void deliver() {
-        while (!cancelled && !backlog.isEmpty()) {
+        while (!isCancelled() && !backlog.isEmpty()) {
             if (!backlog.element().sources.hasNext()) {
                 backlog.remove().then.run();
             } else if (demand > 0) {
@@ -88,7 +97,7 @@ final class Delivery<T> implements Flow.Subscription {
             return;
         }
         demand--;
-        subscriber.onNext(event);
+        tell(present -> present.onNext(event));
     }
 
     <S> void add(Iterable<S> sources, Function<S, T> event, Runnable then) {
@@ -100,21 +109,21 @@ final class Delivery<T> implements Flow.Subscription {
     }
 
     void fail(Throwable failure) {
-        if (!cancelled) {
-            cancelled = true;
-            subscriber.onError(failure);
-        }
+        tell(present -> {
+            cancel();
+            present.onError(failure);
+        });
     }
 
     boolean isCancelled() {
-        return cancelled;
+        return subscriber == null;
     }
 
     @Override
     public void request(long more) {
         submit(() -> {
             if (more <= 0) {
-                throw new IllegalArgumentException("request(" + more + "): must be positive");
+                throw new IllegalArgumentException("request(" + more + "): must be positive (rule 3.9)");
             }
             demand = demand + more < 0 ? Long.MAX_VALUE : demand + more;
         });
@@ -122,6 +131,6 @@ final class Delivery<T> implements Flow.Subscription {
 
     @Override
     public void cancel() {
-        cancelled = true;
+        subscriber = null;
     }
 }
