@@ -42,8 +42,10 @@ public sealed interface SlotQuery extends Query.OnSlot {
     /**
      * Reads the changes behind consecutive ranges of a cursor, and waits a moment for some. Answered by
      * {@link SlotAnswer.Changes}.
+     *
+     * @param large whether the asker takes as many changes as an answer may have, or only a small part of that
      */
-    record Changes(KeySelector keys, List<CursorRange> ranges) implements SlotQuery {
+    record Changes(KeySelector keys, List<CursorRange> ranges, boolean large) implements SlotQuery {
         public Changes {
             if (ranges.isEmpty()) {
                 throw new IllegalArgumentException("no slots");
@@ -62,11 +64,12 @@ public sealed interface SlotQuery extends Query.OnSlot {
 
         @Override
         public void writeBody(ByteWriter out) {
-            out.put(keys).putVarint(ranges.size()).putEach(ranges, out::put);
+            out.put(keys).putVarint(ranges.size()).putEach(ranges, out::put).putBoolean(large);
         }
 
         static Changes read(ByteReader in) {
-            return new Changes(KeySelector.read(in), in.getList(in.getCount(4), () -> CursorRange.read(in)));
+            return new Changes(
+                    KeySelector.read(in), in.getList(in.getCount(4), () -> CursorRange.read(in)), in.getBoolean());
         }
     }
 

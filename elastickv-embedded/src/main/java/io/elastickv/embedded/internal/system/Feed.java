@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.CursorRange;
 import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
+import io.elastickv.embedded.internal.command.SlotQuery;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +34,8 @@ final class Feed {
         return histories.values().stream().map(History::head).reduce(ChangePosition.NOW, ChangePosition::max);
     }
 
-    Changes read(List<CursorRange> ranges, int lastOwned, long version, long nowMillis) {
+    Changes read(SlotQuery.Changes query, int lastOwned, long version, long nowMillis) {
+        List<CursorRange> ranges = query.ranges();
         ChangePosition head = head();
         List<Changes.Part> parts = new ArrayList<>();
         boolean news = ranges.get(ranges.size() - 1).last() > lastOwned;
@@ -52,7 +54,7 @@ final class Feed {
                 Changes.Part part = history.read(
                         new CursorRange(slot, Math.min(range.last(), history.last), from),
                         head,
-                        Math.min(left, PART_BYTES));
+                        query.large() ? left : Math.min(left, PART_BYTES));
                 parts.add(part);
                 left -= ByteWriter.sizeOf(part);
                 news |= !part.next().position().equals(range.position());

@@ -227,6 +227,6 @@ public final class Feeds {
     public SlotAnswer.Changes read(SlotQuery.Changes query, long version, long nowMillis) {
         byte[] keys = query.keys().bytes();
         Feed feed = query.keys().exact() ? ofKeys.get(new ByteKey(keys)) : ofPrefixes.get(keys);
-        return feed == null ? Feed.UNWATCHED : feed.read(query.ranges(), entries.lastSlot, version, nowMillis);
+        return feed == null ? Feed.UNWATCHED : feed.read(query, entries.lastSlot, version, nowMillis);
     }
 }

@@ -83,7 +83,7 @@ public final class ChangePolls {
             Store by, KeySelector keys, int first, int last, List<CursorRange> found) {
         return ask(
                         by,
-                        new SlotQuery.Changes(keys, List.of(new CursorRange(first, last, ChangePosition.NOW))),
+                        new SlotQuery.Changes(keys, List.of(new CursorRange(first, last, ChangePosition.NOW)), false),
                         by.deadlineNanos())
                 .thenCompose(answer -> {
                     answer.parts().forEach(part -> found.add(part.next()));

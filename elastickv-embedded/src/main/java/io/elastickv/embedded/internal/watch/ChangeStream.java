@@ -87,16 +87,17 @@ final class ChangeStream<K, V> {
         List<CursorRange> watched = cursor.ranges();
         int first = Math.max(from, watched.get(0).first());
         int last = Math.min(to, watched.get(watched.size() - 1).last());
-        polls.store().byOwner(first, last).forEach(slots -> poll(slots.first(), slots.last()));
+        polls.store().byOwner(first, last).forEach(slots -> poll(slots.first(), slots.last(), false));
     }
 
-    private void poll(int first, int last) {
+    private void poll(int first, int last, boolean large) {
         Object asked = round;
+        long askedNanos = System.nanoTime();
         BooleanSupplier wanted = () -> round.equals(asked) && !delivery.isCancelled();
-        Consumer<Changes> take = answer -> submit(asked, () -> take(answer, first, last));
+        Consumer<Changes> take = answer -> submit(asked, () -> take(answer, first, last, askedNanos));
         polls.poll(
                 watch,
-                new SlotQuery.Changes(keys, cursor.within(first, last)),
+                new SlotQuery.Changes(keys, cursor.within(first, last), large),
                 new ChangePolls.Receiver(wanted, take, this::end));
     }
 
@@ -104,7 +105,7 @@ final class ChangeStream<K, V> {
         delivery.submit(() -> delivery.fail(failure));
     }
 
-    private void take(Changes answer, int first, int last) {
+    private void take(Changes answer, int first, int last, long askedNanos) {
         if (answer.status() == Changes.Status.TOO_OLD || isOfAnotherCluster()) {
             reset();
             return;
@@ -117,11 +118,14 @@ final class ChangeStream<K, V> {
         if (reached < last) {
             pollEachShard(reached + 1, last);
         }
+        long arrivedNanos = System.nanoTime();
         for (Changes.Part part : answer.parts()) {
             delivery.add(part.changes(), change -> event(change, part.next()), () -> {
                 cursor = cursor.with(part.next());
                 if (part.next().last() == reached) {
-                    poll(first, reached);
+                    // One that is faster than its polls would fall behind with small answers; for one that is
+                    // slower, large ones would only lie in memory.
+                    poll(first, reached, System.nanoTime() - arrivedNanos < arrivedNanos - askedNanos);
                 }
                 markIfSynced();
             });

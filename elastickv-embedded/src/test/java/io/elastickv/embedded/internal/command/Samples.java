@@ -166,7 +166,7 @@ final class Samples {
                 new Query.SlotKeys(5, 100),
                 new Query.RandomKey(-1),
                 new SlotQuery.Entries(1, b(""), 9, b("p"), SlotQuery.Entries.Detail.KEYS),
-                new SlotQuery.Changes(new KeySelector(b("k"), true), List.of(RANGE)),
+                new SlotQuery.Changes(new KeySelector(b("k"), true), List.of(RANGE), true),
                 new SlotQuery.Observe(1, List.of(b("k")), true, false),
                 new SlotQuery.Turn(1, b("l"), -5));
     }

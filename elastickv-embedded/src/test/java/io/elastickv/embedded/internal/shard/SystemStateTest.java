@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.CursorRange;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.KeyChange;
 import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.command.LeaseCommand;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
@@ -112,6 +115,22 @@ final class SystemStateTest {
         now += Duration.ofMinutes(15).toMillis();
         apply(put(KEY, 1, ExpiryChange.NEVER));
         assertThat(machine.size()).isOne();
+    }
+
+    @Test
+    void whoAsksForALargeAnswerGetsMoreChangesAtATime() {
+        KeySelector keys = new KeySelector(KEY, true);
+        apply(new WatchCommand(SLOT, keys));
+        List<CursorRange> start = List.of(new CursorRange(SLOT, SLOT, ChangePosition.after(index)));
+        for (int i = 0; i < 15; i++) {
+            apply(put(KEY, 100_000, ExpiryChange.NEVER));
+        }
+        assertThat(changes(new SlotQuery.Changes(keys, start, false))).hasSize(3);
+        assertThat(changes(new SlotQuery.Changes(keys, start, true))).hasSize(15);
+    }
+
+    private List<KeyChange> changes(SlotQuery.Changes query) {
+        return ((SlotAnswer.Changes) machine.query(query, now)).parts().get(0).changes();
     }
 
     /** A new epoch makes a replica read its structures from the entries, as a restart does. */
