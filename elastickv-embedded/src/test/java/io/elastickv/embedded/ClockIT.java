@@ -3,10 +3,14 @@ package io.elastickv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.DistributedSemaphore;
 import io.elastickv.api.Expiry;
+import io.elastickv.api.Grant;
 import io.elastickv.api.PutOptions;
+import io.elastickv.api.VersionedValue;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -81,6 +85,46 @@ final class ClockIT {
             Instant expiry =
                     cluster.store(0).metadata(KEY).orElseThrow().expiresAt().orElseThrow();
             assertThat(expiry).isBetween(end, Instant.now().plus(tenMinutes).plusSeconds(1));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 1})
+    void locksAndTransactionsDoNotMindALeaderOrCallerWithAWrongClock(int hours) throws InterruptedException {
+        List<Bytes> keys = List.of(Bytes.utf8("{a}"), Bytes.utf8("{b}")); // of both shards
+        try (LocalCluster cluster = LocalCluster.builder().shards(2).startAndAwaitReady()) {
+            // Wrong from its start, as a leap would not be believed at first.
+            cluster.stop(0);
+            cluster.setClockOffset(0, Duration.ofHours(hours));
+            cluster.restart(0);
+            cluster.awaitReady();
+            Grant first = cluster.node(1)
+                    .coordination()
+                    .withLease(Duration.ofSeconds(3))
+                    .mutex("job")
+                    .acquire();
+            keys.forEach(key -> transfer(cluster, cluster.shardOf(key), 0));
+
+            DistributedSemaphore other = cluster.node(0).coordination().mutex("job");
+            assertThat(other.tryAcquire(Duration.ofMillis(500))).isEmpty();
+            for (int caller = 0; caller < 3; caller++) {
+                Bytes value = Bytes.utf8("of " + caller);
+                cluster.store(caller).transact(tx -> {
+                    tx.require(first.fence());
+                    keys.forEach(key -> tx.put(key, value));
+                    return true;
+                });
+                assertThat(cluster.store(0).snapshot(keys).values())
+                        .extracting(VersionedValue::value)
+                        .containsExactly(value, value);
+            }
+
+            cluster.crash(1);
+            assertThat(other.tryAcquire(Duration.ofSeconds(20))
+                            .orElseThrow()
+                            .fence()
+                            .token())
+                    .isGreaterThan(first.fence().token());
         }
     }
 
