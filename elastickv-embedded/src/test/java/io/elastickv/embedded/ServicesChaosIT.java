@@ -2,6 +2,8 @@ package io.elastickv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.workloads.CounterWorkload;
 import io.elastickv.embedded.workloads.ElectionWorkload;
@@ -24,7 +26,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -95,6 +99,14 @@ final class ServicesChaosIT {
         }
     }
 
+    /** So that merges go in several pieces, with locks, intents and histories on both sides meanwhile. */
+    private static void addBallast(ElastickvNode node) {
+        Bytes value = Bytes.copyOf(new byte[20_000]);
+        node.map("ballast", Codecs.int64(), Codecs.bytes())
+                .withTimeout(Duration.ofSeconds(30))
+                .putAll(LongStream.range(0, 400).boxed().collect(Collectors.toMap(key -> key, key -> value)));
+    }
+
     private List<String> violations(Duration duration, int size) throws Exception {
         System.out.println("seed " + seed);
         NetworkNamespaces network = open(new NetworkNamespaces(size));
@@ -109,6 +121,9 @@ final class ServicesChaosIT {
                         .faults((from, to) -> cutOff != i, System::currentTimeMillis)
                         .start()))
                 .toList();
+        if (size == SIZE) {
+            addBallast(callers.get(0));
+        }
         List<Workload> workloads = List.of(
                 open(new MirrorWorkload(callers, seed)),
                 open(new WatchWorkload(callers, seed)),

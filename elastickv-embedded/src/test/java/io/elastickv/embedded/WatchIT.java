@@ -115,6 +115,39 @@ final class WatchIT extends ServicesFixture {
     }
 
     @Test
+    void aMergeOfManyPiecesResetsNobody() throws Exception {
+        DistributedMap<Long, Bytes> ballast = node.map("ballast", Codecs.int64(), Codecs.bytes());
+        int shard = cluster.shardOf(b("{a}"));
+        int border = KeySlot.of(b("{a}")) - 2_000;
+        LongStream.iterate(0, key -> key + 1)
+                .filter(key -> KeySlot.of(ballast.storeKey(key)) >= border)
+                .limit(80)
+                .forEach(key -> ballast.put(key, Bytes.copyOf(new byte[200_000])));
+        node.admin().splitShard(shard, border, PATIENCE);
+
+        DistributedMap<String, Long> map = numbers(client, "merged");
+        try (var live = new Reader<>(map.watch());
+                var away = new Reader<>(map.watch())) {
+            CompletableFuture<Boolean> merged = inThread(() -> {
+                node.admin().mergeShards(shard, PATIENCE.multipliedBy(3));
+                return true;
+            });
+            Set<Long> written = new HashSet<>();
+            for (long i = 0; !merged.isDone() && i < 10_000; i++) {
+                map.put("k" + i, i);
+                written.add(i);
+                assertThat(live.next().value()).isEqualTo(i);
+            }
+            merged.join();
+            while (!written.isEmpty()) {
+                assertThat(written.remove(away.next().value())).isTrue();
+            }
+        } finally {
+            ballast.clear();
+        }
+    }
+
+    @Test
     void whoHasFallenBehindIsToldAndGetsTheStateWhileAQuietWatchKeepsItsHistory() throws Exception {
         Watch<Bytes, Bytes> busy = client.watchPrefix(b("{b}busy"));
         Watch<Bytes, Bytes> quiet = client.watch(b("{b}quiet"));

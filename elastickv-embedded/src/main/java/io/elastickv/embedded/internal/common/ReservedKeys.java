@@ -54,8 +54,14 @@ public final class ReservedKeys {
         return startsWith(key, MAP);
     }
 
-    /** How many of these bytes are the {@link #mapPrefix} of a map; 0 if they do not begin with a whole one. */
-    public static int mapPrefixLength(byte[] key) {
+    /**
+     * How many of these bytes name a group of keys: a whole {@link #mapPrefix}, or a {@link #systemPrefix}. 0 for none,
+     * and for changes, which are written all the time and seldom looked for.
+     */
+    public static int groupLength(byte[] key) {
+        if (startsWith(key, SYSTEM)) {
+            return key.length > SYSTEM.length && kindOf(key) != CHANGE ? SYSTEM.length + 1 : 0;
+        }
         for (int i = isOfMap(key) ? MAP.length : key.length; i < key.length; i++) {
             if (key[i] == ':') {
                 return i + 1;

@@ -34,14 +34,28 @@ final class AppliedState {
             LoadMeter meter,
             long versionOffset,
             @Nullable GivenPiece given) {
+        this(epoch, owned, store, sessions, meter, versionOffset, given, null);
+    }
+
+    /** @param before the state that this one is made from; its histories of these slots pass to this one */
+    AppliedState(
+            long epoch,
+            SlotRanges owned,
+            ShardStore store,
+            SessionTable sessions,
+            LoadMeter meter,
+            long versionOffset,
+            @Nullable GivenPiece given,
+            @Nullable SystemState before) {
         this.epoch = epoch;
         this.owned = owned;
         this.store = store;
         this.sessions = sessions;
         this.versionOffset = versionOffset;
         this.given = given;
-        this.system =
-                owned.isEmpty() ? new SystemState(store, 0, -1) : new SystemState(store, owned.first(), owned.last());
+        this.system = owned.isEmpty()
+                ? new SystemState(store, 0, -1, null)
+                : new SystemState(store, owned.first(), owned.last(), before);
         this.executor =
                 new SystemExecutor(epoch, owned, system, new CommandExecutor(epoch, owned, store, system, meter));
         this.queries = new QueryExecutor(epoch, owned, store, system, meter);

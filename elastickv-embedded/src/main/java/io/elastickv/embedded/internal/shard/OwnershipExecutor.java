@@ -105,11 +105,25 @@ final class OwnershipExecutor {
         long offset = present.versionOffset;
         // First of all: a reader that is told that a slot has moved comes back for the new owner.
         machine.replaceState(new AppliedState(
-                split.epoch(), owned.below(slot), present.store, present.sessions, meter, offset, null));
+                split.epoch(),
+                owned.below(slot),
+                present.store,
+                present.sessions,
+                meter,
+                offset,
+                null,
+                present.system));
         ShardStore rightStore = present.store.split(slot);
         LoadMeter rightMeter = meter.split(slot);
         AppliedState right = new AppliedState(
-                split.newEpoch(), owned.from(slot), rightStore, present.sessions.copy(), rightMeter, offset, null);
+                split.newEpoch(),
+                owned.from(slot),
+                rightStore,
+                present.sessions.copy(),
+                rightMeter,
+                offset,
+                null,
+                present.system);
         ShardStateMachine child = new ShardStateMachine(machine, split.newShard(), right, rightMeter, index);
         unsafeChildren.add(split.newShard());
         host.split(machine, split, child);
@@ -142,7 +156,8 @@ final class OwnershipExecutor {
                 present.sessions,
                 meter,
                 present.versionOffset,
-                new GivenPiece(slots, present.store)));
+                new GivenPiece(slots, present.store),
+                present.system));
         meter.cover(all ? give.last() : left.first(), owned.last());
         host.ownerChanged(machine);
         return DONE;
@@ -193,8 +208,8 @@ final class OwnershipExecutor {
         ShardStore wider = present.store.widen(absorb.last());
         long offset = Math.max(present.versionOffset, piece.versionFloor() - index);
         // Whoever reads goes on as before until all of it is there.
-        machine.replaceState(
-                new AppliedState(present.epoch, owned, wider, present.sessions, meter, present.versionOffset, null));
+        machine.replaceState(new AppliedState(
+                present.epoch, owned, wider, present.sessions, meter, present.versionOffset, null, present.system));
         long time = Math.max(now, piece.logTimeMillis());
         wider.advanceTime(time);
         for (Piece.Entry entry : piece.entries()) {
@@ -211,7 +226,11 @@ final class OwnershipExecutor {
         present.sessions.absorb(piece.sessions(), time);
         SlotRanges all = owned.upTo(absorb.last());
         meter.cover(all.first(), all.last());
-        machine.replaceState(new AppliedState(absorb.epoch(), all, wider, present.sessions, meter, offset, null));
+        AppliedState next =
+                new AppliedState(absorb.epoch(), all, wider, present.sessions, meter, offset, null, present.system);
+        next.system.entries.begin(index + offset, time);
+        next.system.feeds.joinHistories();
+        machine.replaceState(next);
         host.ownerChanged(machine);
         return DONE;
     }
@@ -262,7 +281,14 @@ final class OwnershipExecutor {
             return new CommandResult.WrongShard(present.epoch);
         }
         machine.replaceState(new AppliedState(
-                present.epoch, present.owned, present.store, present.sessions, meter, present.versionOffset, null));
+                present.epoch,
+                present.owned,
+                present.store,
+                present.sessions,
+                meter,
+                present.versionOffset,
+                null,
+                present.system));
         machine.discard(given.store(), "slots that were given away were deleted");
         return DONE;
     }

@@ -28,13 +28,13 @@ public final class KeyIndex {
     private final int firstSlot;
     private final AtomicReferenceArray<@Nullable OfSlot> slots;
     private final StoredBytes.Account account = StoredBytes.HEAP.open();
-    private final MapSlots mapSlots;
+    private final GroupSlots groups;
     private volatile boolean used;
 
     KeyIndex(int firstSlot, int lastSlot) {
         this.firstSlot = firstSlot;
         this.slots = new AtomicReferenceArray<>(lastSlot - firstSlot + 1);
-        this.mapSlots = new MapSlots(firstSlot, lastSlot, account);
+        this.groups = new GroupSlots(firstSlot, lastSlot, account);
     }
 
     /** A key has come ({@code change} is 1) or gone (-1). */
@@ -54,11 +54,11 @@ public final class KeyIndex {
         } else {
             index.keys.remove(key);
         }
-        ByteKey map = mapOf(key);
-        if (map != null && change > 0) {
-            mapSlots.add(map, slot);
-        } else if (map != null && next(slot, map.bytes, START) == null) {
-            mapSlots.remove(map, slot);
+        ByteKey group = groupOf(key);
+        if (group != null && change > 0) {
+            groups.add(group, slot);
+        } else if (group != null && next(slot, group.bytes, START) == null) {
+            groups.remove(group, slot);
         }
         long bytes = (long) change * (KEY_OVERHEAD_BYTES + key.length);
         index.systemKeys += system ? change : 0;
@@ -66,15 +66,15 @@ public final class KeyIndex {
         account.add(bytes);
     }
 
-    /** Null unless these bytes begin with the whole prefix of a map. */
-    private static @Nullable ByteKey mapOf(byte[] key) {
-        int length = ReservedKeys.mapPrefixLength(key);
+    /** See {@link ReservedKeys#groupLength}; null for none. */
+    private static @Nullable ByteKey groupOf(byte[] key) {
+        int length = ReservedKeys.groupLength(key);
         return length == 0 ? null : new ByteKey(Arrays.copyOf(key, length));
     }
 
     /** Hands slots over, or with null forgets them. */
     void moveTo(@Nullable KeyIndex to, int first, int last) {
-        mapSlots.moveTo(to == null ? null : to.mapSlots, first, last);
+        groups.moveTo(to == null ? null : to.groups, first, last);
         for (int slot = first; used && slot <= last; slot++) {
             OfSlot index = slots.getAndSet(slot - firstSlot, null);
             if (index != null) {
@@ -110,18 +110,14 @@ public final class KeyIndex {
 
     /** The first slot from {@code slot} on that may have keys with this prefix; it may be beyond the last one. */
     public int nextSlot(int slot, byte[] prefix) {
-        ByteKey map = mapOf(prefix);
-        return map == null ? slot : mapSlots.next(map, slot);
+        ByteKey group = groupOf(prefix);
+        return group == null ? slot : groups.next(group, slot);
     }
 
-    /** Up to {@code limit} keys with this prefix, in the order of their slots. For the apply thread. */
+    /** Up to {@code limit} keys with this prefix, in the order of their slots. */
     public List<byte[]> keys(int first, int last, byte[] prefix, int limit) {
         List<byte[]> found = new ArrayList<>();
-        boolean system = !ReservedKeys.isOfMap(prefix);
         for (int slot = nextSlot(first, prefix); used && slot <= last; slot = nextSlot(slot + 1, prefix)) {
-            if (system && systemKeys(slot, slot) == 0) {
-                continue;
-            }
             for (byte[] key = next(slot, prefix, START);
                     key != null && found.size() < limit;
                     key = next(slot, prefix, key)) {

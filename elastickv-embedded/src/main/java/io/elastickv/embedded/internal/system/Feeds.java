@@ -33,9 +33,8 @@ public final class Feeds {
     private static final long BYTES_PER_SLOT = 4 << 10;
 
     private static final long LEAST_BYTES = 2 << 20;
-    private static final int MAX_HISTORIES = 64;
 
-    private record Pending(History history, int slot, KeyChange change) {}
+    private record Pending(History history, KeyChange change) {}
 
     private final SystemEntries entries;
     private final Waiters waiters;
@@ -47,11 +46,22 @@ public final class Feeds {
     private long bytes;
     private long nextExpiryMillis = Long.MAX_VALUE;
 
-    public Feeds(SystemEntries entries, Waiters waiters) {
+    /**
+     * @param before of the shard's state before, whose slots begin no later; what it has of these slots is taken over
+     *     instead of being read again, and it is of no use afterwards
+     */
+    Feeds(SystemEntries entries, Waiters waiters, @Nullable Feeds before) {
         this.entries = entries;
         this.waiters = waiters;
-        entries.keys(ReservedKeys.FEED).forEach(key -> add(History.load(entries, key)));
-        for (byte[] key : entries.keys(ReservedKeys.CHANGE)) {
+        int firstNew = entries.firstSlot;
+        if (before != null) {
+            before.histories().stream()
+                    .filter(history -> history.first >= entries.firstSlot && history.last <= entries.lastSlot)
+                    .forEach(history -> add(history.in(entries)));
+            firstNew = Math.max(firstNew, before.entries.lastSlot + 1);
+        }
+        entries.keysFrom(firstNew, ReservedKeys.FEED).forEach(key -> add(History.load(entries, key)));
+        for (byte[] key : entries.keysFrom(firstNew, ReservedKeys.CHANGE)) {
             Feed feed = Objects.requireNonNull(feeds.get(History.watchOf(key)));
             Objects.requireNonNull(feed.at(KeySlot.of(key))).index(key);
         }
@@ -93,7 +103,7 @@ public final class Feeds {
     }
 
     private void recount() {
-        bytes = histories().stream().mapToLong(history -> history.bytes).sum();
+        bytes = feeds.values().stream().mapToLong(Feed::bytes).sum();
     }
 
     /** Keeps the changes in all slots of the shard that the keys can be in. */
@@ -118,14 +128,12 @@ public final class Feeds {
             history.save();
             slot = history.last + 1;
         }
-        if (feed.histories.size() > MAX_HISTORIES) {
-            History whole = new History(entries, keys, new CursorRange(first, last, feed.head()), until);
-            feed.histories.values().forEach(History::delete);
-            feed.histories.clear();
-            add(whole);
-            whole.save();
-            recount();
-        }
+        feed.joinHistories();
+    }
+
+    /** After slots were taken in, which have brought histories of their own. */
+    public void joinHistories() {
+        feeds.values().forEach(Feed::joinHistories);
     }
 
     /** Notes a change of the present command, if its key is watched. */
@@ -133,7 +141,7 @@ public final class Feeds {
         if (feeds.isEmpty() || ReservedKeys.isSystem(key)) {
             return;
         }
-        KeyChange change = new KeyChange(new ChangePosition(entries.version(), ordinal++), kind, key, value);
+        KeyChange change = new KeyChange(ChangePosition.of(entries.version(), slot, ordinal++), kind, key, value);
         note(ofKeys.isEmpty() ? null : ofKeys.get(new ByteKey(key)), slot, change);
         ofPrefixes.forEachOf(key, feed -> note(feed, slot, change));
     }
@@ -141,7 +149,7 @@ public final class Feeds {
     private void note(@Nullable Feed feed, int slot, KeyChange change) {
         History history = feed == null ? null : feed.at(slot);
         if (history != null) {
-            pending.add(new Pending(history, slot, change));
+            pending.add(new Pending(history, change));
         }
     }
 
@@ -152,7 +160,7 @@ public final class Feeds {
         }
         for (Pending one : pending) {
             bytes -= one.history.bytes;
-            one.history.append(one.slot, one.change);
+            one.history.append(one.change);
             bytes += one.history.bytes;
             waiters.wake(one.history.watch);
         }
@@ -169,18 +177,14 @@ public final class Feeds {
 
     /** Takes from the largest, so that a busy watch does not cost a quiet one its history. */
     private void trimTo(long most) {
-        List<History> bySize = histories().stream()
-                .sorted(Comparator.comparingLong(history -> history.bytes))
+        List<Feed> bySize = feeds.values().stream()
+                .sorted(Comparator.comparingLong(Feed::bytes))
                 .toList();
         bytes = 0;
         for (int i = 0; i < bySize.size(); i++) {
-            History history = bySize.get(i);
-            long share = (most - bytes) / (bySize.size() - i);
-            if (history.bytes > share) {
-                history.trimTo(share);
-                history.save();
-            }
-            bytes += history.bytes;
+            Feed feed = bySize.get(i);
+            feed.trimTo((most - bytes) / (bySize.size() - i));
+            bytes += feed.bytes();
         }
     }
 
@@ -206,22 +210,11 @@ public final class Feeds {
         waiters.wakeAll();
     }
 
-    /**
-     * Before the shard is divided at this slot: each side gets entries of its own. This object is of no use afterwards.
-     */
+    /** Before the shard is divided at this slot: each side gets histories of its own. */
     public void divideBefore(int slot) {
-        for (History history : histories()) {
-            if (history.first < slot && slot <= history.last) {
-                new History(
-                                entries,
-                                history.keys,
-                                new CursorRange(slot, history.last, history.floor),
-                                history.untilMillis)
-                        .save();
-                history.last = slot - 1;
-                history.save();
-            }
-        }
+        histories().stream()
+                .filter(history -> history.first < slot && slot <= history.last)
+                .forEach(history -> add(history.divideBefore(slot)));
     }
 
     public SlotAnswer.Changes read(SlotQuery.Changes query, long version, long nowMillis) {

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.system;
 
-import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.CommandLimits;
@@ -18,7 +17,7 @@ import java.util.UUID;
 
 /**
  * The latest changes of one watch in a run of slots. It is an entry in the first of them, and each change is one in the
- * slot of its key, named by watch, position and size; so this index can be made of the keys alone.
+ * slot of its key, named by watch, position, time and size; so this index can be made of the keys alone.
  */
 final class History {
     /** What a change costs beside its bytes: its key, and its places in the store and in the indexes. */
@@ -35,7 +34,7 @@ final class History {
     long untilMillis;
     long bytes;
     private final SystemEntries entries;
-    private final TreeMap<ChangePosition, byte[]> changes = new TreeMap<>();
+    private TreeMap<ChangePosition, byte[]> changes = new TreeMap<>();
 
     History(SystemEntries entries, KeySelector keys, CursorRange range, long untilMillis) {
         this.entries = entries;
@@ -51,6 +50,47 @@ final class History {
         return entries.get(key, in -> new History(entries, KeySelector.read(in), CursorRange.read(in), in.getLong()));
     }
 
+    /** Takes the place of this one, in the shard's next state. */
+    History in(SystemEntries next) {
+        History same = new History(next, keys, new CursorRange(first, last, floor), untilMillis);
+        same.changes = changes;
+        same.bytes = bytes;
+        return same;
+    }
+
+    /** Keeps the slots before this one, and returns a history of the others; saves both. */
+    History divideBefore(int slot) {
+        // The lower part is the one that is copied: a merge takes many small ones off.
+        History upper = new History(entries, keys, new CursorRange(slot, last, floor), untilMillis);
+        upper.changes = changes;
+        upper.bytes = bytes;
+        changes = new TreeMap<>();
+        bytes = 0;
+        last = slot - 1;
+        for (var all = upper.changes.entrySet().iterator(); all.hasNext(); ) {
+            Map.Entry<ChangePosition, byte[]> change = all.next();
+            if (change.getKey().slot() < slot) {
+                index(change.getValue());
+                all.remove();
+            }
+        }
+        upper.bytes -= bytes;
+        upper.save();
+        save();
+        return upper;
+    }
+
+    /** Takes over the slots that follow, with their changes. Cursors between the two floors become too old. */
+    void join(History next) {
+        changes.putAll(next.changes);
+        bytes += next.bytes;
+        last = next.last;
+        floor = floor.max(next.floor);
+        untilMillis = Math.max(untilMillis, next.untilMillis);
+        entries.remove(next.key());
+        save();
+    }
+
     void save() {
         entries.put(
                 key(),
@@ -59,7 +99,7 @@ final class History {
     }
 
     void delete() {
-        trimTo(0);
+        dropAll();
         entries.remove(key());
     }
 
@@ -81,7 +121,7 @@ final class History {
         return OVERHEAD_BYTES + name.getInt(name.limit() - Integer.BYTES);
     }
 
-    void append(int slot, KeyChange change) {
+    void append(KeyChange change) {
         int size = ByteWriter.sizeOf(change);
         ChangePosition at = change.position();
         if (size >= CommandLimits.MAX_VALUE_BYTES) {
@@ -90,9 +130,12 @@ final class History {
         }
         byte[] key = ReservedKeys.system(
                 ReservedKeys.CHANGE,
-                slot,
-                ByteWriter.encode(out ->
-                        putWatch(out).putLong(at.version()).putInt(at.ordinal()).putInt(size)));
+                at.slot(),
+                ByteWriter.encode(out -> putWatch(out)
+                        .putLong(at.version())
+                        .putLong(at.ordinal())
+                        .putLong(entries.now())
+                        .putInt(size)));
         entries.put(key, change, 0);
         index(key);
     }
@@ -100,29 +143,44 @@ final class History {
     void index(byte[] changeKey) {
         ByteBuffer name = ReservedKeys.nameOf(changeKey);
         name.position(name.position() + 2 * Long.BYTES);
-        changes.put(new ChangePosition(name.getLong(), name.getInt()), changeKey);
+        changes.put(new ChangePosition(name.getLong(), name.getLong()), changeKey);
         bytes += sizeOf(changeKey);
     }
 
-    /** Drops the oldest changes; {@link #save} has to follow. */
-    void trimTo(long mostBytes) {
-        while (bytes > mostBytes) {
-            Map.Entry<ChangePosition, byte[]> oldest = changes.pollFirstEntry();
-            entries.remove(oldest.getValue());
-            bytes -= sizeOf(oldest.getValue());
-            floor = oldest.getKey();
+    /** When the change was made that would be dropped next; {@link Long#MAX_VALUE} if there is none. */
+    long oldestMillis() {
+        if (changes.isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        ByteBuffer name = ReservedKeys.nameOf(changes.firstEntry().getValue());
+        return name.getLong(name.limit() - Integer.BYTES - Long.BYTES);
+    }
+
+    /** Returns how many bytes that has freed; {@link #save} has to follow. */
+    int dropOldest() {
+        Map.Entry<ChangePosition, byte[]> oldest = changes.pollFirstEntry();
+        entries.remove(oldest.getValue());
+        int size = sizeOf(oldest.getValue());
+        bytes -= size;
+        floor = floor.max(oldest.getKey());
+        return size;
+    }
+
+    private void dropAll() {
+        while (!changes.isEmpty()) {
+            dropOldest();
         }
     }
 
     /** Whoever has not seen all up to {@code position} has missed something. */
     void restartAt(ChangePosition position) {
-        trimTo(0);
-        floor = position;
+        dropAll();
+        floor = floor.max(position);
         save();
     }
 
     ChangePosition head() {
-        return changes.isEmpty() ? floor : changes.lastKey();
+        return changes.isEmpty() ? floor : floor.max(changes.lastKey());
     }
 
     /**
@@ -138,7 +196,7 @@ final class History {
             if (left <= 0) {
                 return new SlotAnswer.Changes.Part(found, new CursorRange(range.first(), range.last(), reached));
             }
-            int slot = KeySlot.of(change.getValue());
+            int slot = change.getKey().slot();
             if (slot >= range.first() && slot <= range.last()) {
                 found.add(entries.get(change.getValue(), KeyChange::read));
                 left -= sizeOf(change.getValue());

@@ -83,13 +83,16 @@ public final class SystemEntries {
     /** In the order of their slots. */
     List<byte[]> keys(byte... kinds) {
         List<byte[]> keys = new ArrayList<>();
-        if (count() > 0) {
-            for (byte kind : kinds) {
-                keys.addAll(
-                        store.index().keys(firstSlot, lastSlot, ReservedKeys.systemPrefix(kind), Integer.MAX_VALUE));
-            }
+        for (byte kind : kinds) {
+            keys.addAll(keysFrom(firstSlot, kind));
         }
         return keys;
+    }
+
+    List<byte[]> keysFrom(int slot, byte kind) {
+        return slot > lastSlot
+                ? List.of()
+                : store.index().keys(slot, lastSlot, ReservedKeys.systemPrefix(kind), Integer.MAX_VALUE);
     }
 
     /** Removes the callers' entries. There is neither an intent nor history then. */

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** All that a shard keeps beside its callers' entries, and the way to change those so that it hears of it. */
 public final class SystemState {
@@ -22,11 +23,16 @@ public final class SystemState {
     public final Leases leases;
     private final ShardStore store;
 
-    /** Reads what the store has in these slots, which may be none. */
-    public SystemState(ShardStore store, int firstSlot, int lastSlot) {
+    /**
+     * Reads what the store has in these slots, which may be none.
+     *
+     * @param before the shard's state before, if any: the histories of watches are too large to be read for each piece
+     *     of a merge
+     */
+    public SystemState(ShardStore store, int firstSlot, int lastSlot, @Nullable SystemState before) {
         this.store = store;
         this.entries = new SystemEntries(store, firstSlot, lastSlot);
-        this.feeds = new Feeds(entries, waiters);
+        this.feeds = new Feeds(entries, waiters, before == null ? null : before.feeds);
         this.intents = new Intents(entries);
         this.decisions = new Decisions(entries);
         this.leases = new Leases(entries, intents, waiters);

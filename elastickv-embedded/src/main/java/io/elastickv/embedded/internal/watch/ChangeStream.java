@@ -31,6 +31,9 @@ final class ChangeStream<K, V> {
     /** Polls divide with their shards and do not join again; so they are all begun anew now and then. */
     private static final long REGROUP_NANOS = 600_000_000_000L;
 
+    /** Or sooner, as each piece of a merge divides one. */
+    private static final int REGROUP_DIVISIONS = 8;
+
     private final ChangePolls polls;
     private final KeySelector keys;
     private final UUID watch;
@@ -47,6 +50,7 @@ final class ChangeStream<K, V> {
     private volatile Object round = new Object();
 
     private long roundNanos;
+    private int divisions;
 
     ChangeStream(
             ChangePolls polls,
@@ -79,6 +83,7 @@ final class ChangeStream<K, V> {
     private void newRound() {
         round = new Object();
         roundNanos = System.nanoTime();
+        divisions = 0;
         delivery.dropBacklog();
     }
 
@@ -110,12 +115,13 @@ final class ChangeStream<K, V> {
             reset();
             return;
         }
-        if (state == null && System.nanoTime() - roundNanos > REGROUP_NANOS) {
+        if (state == null && (divisions >= REGROUP_DIVISIONS || System.nanoTime() - roundNanos > REGROUP_NANOS)) {
             follow();
             return;
         }
         int reached = answer.parts().get(answer.parts().size() - 1).next().last();
         if (reached < last) {
+            divisions++;
             pollEachShard(reached + 1, last);
         }
         long arrivedNanos = System.nanoTime();

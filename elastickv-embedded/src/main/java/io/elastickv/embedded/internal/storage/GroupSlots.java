@@ -9,14 +9,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * In which slots each map has keys, so that a small one is not looked for among the keys of large ones. Any threads may
- * read and add; what removes is the only one that changes it then.
+ * In which slots each group of keys, such as a map, has any: so a small one is not looked for among the keys of large
+ * ones. Any threads may read and add; what removes is the only one that changes it then.
  */
-final class MapSlots {
+final class GroupSlots {
     static final int NONE = Integer.MAX_VALUE;
 
     /** The entry of the hash map, and the objects of its key and value. */
-    private static final int MAP_OVERHEAD_BYTES = 112;
+    private static final int GROUP_OVERHEAD_BYTES = 112;
 
     /** Words begin at multiples of 64 in all of these, so that a split hands over whole words. */
     private final int firstWord;
@@ -24,42 +24,42 @@ final class MapSlots {
     private final int words;
     private final StoredBytes.Account account;
 
-    /** A bit for each slot, by the prefix of the map. */
-    private final Map<ByteKey, AtomicLongArray> maps = new ConcurrentHashMap<>();
+    /** A bit for each slot, by the prefix of the group. */
+    private final Map<ByteKey, AtomicLongArray> groups = new ConcurrentHashMap<>();
 
-    MapSlots(int firstSlot, int lastSlot, StoredBytes.Account account) {
+    GroupSlots(int firstSlot, int lastSlot, StoredBytes.Account account) {
         this.firstWord = firstSlot / Long.SIZE;
         this.words = lastSlot / Long.SIZE - firstWord + 1;
         this.account = account;
     }
 
-    void add(ByteKey map, int slot) {
-        set(map, slot / Long.SIZE, 1L << slot);
+    void add(ByteKey group, int slot) {
+        set(group, slot / Long.SIZE, 1L << slot);
     }
 
-    private void set(ByteKey map, int word, long bits) {
-        maps.computeIfAbsent(map, same -> {
-                    account.add(bytesOf(map));
+    private void set(ByteKey group, int word, long bits) {
+        groups.computeIfAbsent(group, same -> {
+                    account.add(bytesOf(group));
                     return new AtomicLongArray(words);
                 })
                 .accumulateAndGet(word - firstWord, bits, (before, more) -> before | more);
     }
 
-    private long bytesOf(ByteKey map) {
-        return MAP_OVERHEAD_BYTES + map.bytes.length + (long) words * Long.BYTES;
+    private long bytesOf(ByteKey group) {
+        return GROUP_OVERHEAD_BYTES + group.bytes.length + (long) words * Long.BYTES;
     }
 
-    void remove(ByteKey map, int slot) {
-        move(map, null, slot, slot);
+    void remove(ByteKey group, int slot) {
+        move(group, null, slot, slot);
     }
 
     /** Hands slots over, or with null forgets them. */
-    void moveTo(@Nullable MapSlots to, int first, int last) {
-        maps.keySet().forEach(map -> move(map, to, first, last));
+    void moveTo(@Nullable GroupSlots to, int first, int last) {
+        groups.keySet().forEach(group -> move(group, to, first, last));
     }
 
-    private void move(ByteKey map, @Nullable MapSlots to, int first, int last) {
-        AtomicLongArray slots = maps.get(map);
+    private void move(ByteKey group, @Nullable GroupSlots to, int first, int last) {
+        AtomicLongArray slots = groups.get(group);
         if (slots == null) {
             return;
         }
@@ -68,12 +68,12 @@ final class MapSlots {
             long leaving = present & from(first, word) & ~from(last + 1, word);
             slots.set(word - firstWord, present & ~leaving);
             if (to != null && leaving != 0) {
-                to.set(map, word, leaving);
+                to.set(group, word, leaving);
             }
         }
         if (IntStream.range(0, words).allMatch(word -> slots.get(word) == 0)) {
-            maps.remove(map);
-            account.add(-bytesOf(map));
+            groups.remove(group);
+            account.add(-bytesOf(group));
         }
     }
 
@@ -83,9 +83,9 @@ final class MapSlots {
         return word == ofSlot ? -1L << slot : word > ofSlot ? -1L : 0;
     }
 
-    /** The first slot from {@code slot} on in which the map has a key, or {@link #NONE}. */
-    int next(ByteKey map, int slot) {
-        AtomicLongArray slots = maps.get(map);
+    /** The first slot from {@code slot} on in which the group has a key, or {@link #NONE}. */
+    int next(ByteKey group, int slot) {
+        AtomicLongArray slots = groups.get(group);
         for (int word = slot / Long.SIZE; slots != null && word < firstWord + words; word++) {
             long bits = slots.get(word - firstWord) & from(slot, word);
             if (bits != 0) {
