@@ -57,6 +57,15 @@ class BenchmarkIT {
     }
 
     @Test
+    void aBuildIsComparedWithTheOneInAJar() throws Exception {
+        try (OtherBuild other = new OtherBuild(Path.of("target/elastickv-benchmarks.jar"))) {
+            ComparisonRun run = new ComparisonRun(new Turns(Duration.ZERO, Duration.ofMillis(300), 1), 1_000, 100, 8);
+            assertThat(run.run("of two builds", SETTINGS, SETTINGS.with(other), directory))
+                    .isZero();
+        }
+    }
+
+    @Test
     void fillReadsBackWhatItWrote() throws Exception {
         assertThat(new FillRun(5_000, 100).run(SETTINGS, directory)).isZero();
     }
