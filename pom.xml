@@ -701,7 +701,7 @@
             </modules>
         </profile>
 
-        <!-- Only the long tests, those tagged "soak": hours, not minutes. -->
+        <!-- Also the tests that do not fit into the time of CI. -->
         <profile>
             <id>extended</id>
             <properties>
@@ -709,6 +709,7 @@
             </properties>
         </profile>
 
+        <!-- Only the long tests, those tagged "soak": hours, not minutes. -->
         <profile>
             <id>soak</id>
             <properties>
