@@ -2,6 +2,7 @@ package io.elastickv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
@@ -12,6 +13,7 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.PutOptions;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Watch;
 import io.elastickv.api.WatchCursor;
@@ -139,12 +141,23 @@ final class WatchIT extends ServicesFixture {
                 assertThat(live.next().value()).isEqualTo(i);
             }
             merged.join();
+            // The next poll then has to renew the registration, which also joins histories.
+            letTimePass(Duration.ofSeconds(31));
+            letTimePass(Duration.ofSeconds(31));
             while (!written.isEmpty()) {
                 assertThat(written.remove(away.next().value())).isTrue();
             }
         } finally {
             ballast.clear();
         }
+    }
+
+    /** On the shard of the tag a. Less than a minute, or the nodes would not believe it at first. */
+    private void letTimePass(Duration time) {
+        Bytes timer = b("{a}timer");
+        node.store().put(timer, timer, PutOptions.defaults().expireAfter(time));
+        cluster.advanceClocks(time);
+        await().atMost(PATIENCE).until(() -> node.store().get(timer).isEmpty());
     }
 
     @Test
