@@ -26,18 +26,7 @@ final class AppliedState {
     /** What is being taken in, until the slots that are owned change; on the apply thread. */
     ArrivingPiece arriving = ArrivingPiece.NOTHING;
 
-    AppliedState(
-            long epoch,
-            SlotRanges owned,
-            ShardStore store,
-            SessionTable sessions,
-            LoadMeter meter,
-            long versionOffset,
-            @Nullable GivenPiece given) {
-        this(epoch, owned, store, sessions, meter, versionOffset, given, null);
-    }
-
-    /** @param before the state that this one is made from; its histories of these slots pass to this one */
+    /** @param before hands its histories of these slots on to this state; with null they are read from the store */
     AppliedState(
             long epoch,
             SlotRanges owned,

@@ -246,7 +246,8 @@ final class OwnershipExecutor {
                 present.sessions,
                 meter,
                 present.versionOffset,
-                present.given));
+                present.given,
+                null));
         host.ownerChanged(machine);
         return DONE;
     }
@@ -265,7 +266,7 @@ final class OwnershipExecutor {
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
         long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);
         AppliedState next = new AppliedState(
-                present.epoch, present.owned, present.store, present.sessions, meter, offset, present.given);
+                present.epoch, present.owned, present.store, present.sessions, meter, offset, present.given, null);
         next.arriving = present.arriving;
         next.system.entries.begin(index + offset, now);
         machine.replaceState(next);

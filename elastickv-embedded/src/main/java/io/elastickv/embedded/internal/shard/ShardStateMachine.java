@@ -77,7 +77,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         this.shardId = shardId;
         this.limits = limits;
         this.meter = new LoadMeter(owned.first(), owned.last());
-        this.state = new AppliedState(epoch, owned, store, new SessionTable(limits), meter, 0, null);
+        this.state = new AppliedState(epoch, owned, store, new SessionTable(limits), meter, 0, null, null);
         this.ownership = new OwnershipExecutor(this, meter, SplitHost.NONE);
     }
 
