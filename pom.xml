@@ -41,10 +41,6 @@
         <module>elastickv-api</module>
         <module>elastickv-embedded</module>
         <module>elastickv-redis-adapter</module>
-        <module>elastickv-micrometer</module>
-        <module>elastickv-spring-boot-starter</module>
-        <module>elastickv-codecs</module>
-        <module>elastickv-jcache</module>
         <module>integrations</module>
         <module>samples</module>
         <module>benchmarks</module>

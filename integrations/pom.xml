@@ -13,14 +13,18 @@
     <artifactId>elastickv-integrations</artifactId>
     <packaging>pom</packaging>
     <name>Elastickv integrations</name>
-    <description>Builds the modules that implement the interfaces of other libraries.</description>
+    <description>Builds the modules that connect Elastickv to other libraries and frameworks.</description>
     <properties>
         <maven.deploy.skip>true</maven.deploy.skip>
         <maven.install.skip>true</maven.install.skip>
     </properties>
     <modules>
         <module>elastickv-bucket4j</module>
+        <module>elastickv-codecs</module>
+        <module>elastickv-jcache</module>
+        <module>elastickv-micrometer</module>
         <module>elastickv-shedlock</module>
+        <module>elastickv-spring-boot-starter</module>
         <module>elastickv-spring-cache</module>
         <module>elastickv-spring-integration</module>
         <module>elastickv-spring-session</module>

@@ -21,7 +21,7 @@ final class SourcesTest {
 
     private static List<Path> sources(String folder) throws IOException {
         List<Path> found = new ArrayList<>();
-        try (Stream<Path> modules = Files.list(Path.of(".."))) {
+        try (Stream<Path> modules = Stream.concat(Files.list(Path.of("..")), Files.list(Path.of("../integrations")))) {
             for (Path root : modules.map(module -> module.resolve(folder))
                     .filter(Files::isDirectory)
                     .toList()) {

@@ -30,7 +30,7 @@ class DocumentedProgramsIT {
     @Timeout(60)
     @CsvSource({"maps,2", "watch,1", "coordination,2", "transactions,1"})
     void programsPrintWhatTheySay(String page, int count) throws Exception {
-        List<String> programs = all("(?s)```java\\R(.*?)```", Files.readString(Path.of("../docs", page + ".md")));
+        List<String> programs = all("(?s)```java\\R(.*?)```", Files.readString(Path.of("../../docs", page + ".md")));
         assertThat(programs).hasSize(count);
         for (String program : programs) {
             String name = all("public class (\\w+)", program).get(0);

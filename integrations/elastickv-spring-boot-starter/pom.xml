@@ -8,6 +8,7 @@
         <groupId>io.elastickv</groupId>
         <artifactId>elastickv-parent</artifactId>
         <version>${revision}</version>
+        <relativePath>../../pom.xml</relativePath>
     </parent>
 
     <artifactId>elastickv-spring-boot-starter</artifactId>
