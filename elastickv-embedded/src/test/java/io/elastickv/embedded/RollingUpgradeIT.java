@@ -46,7 +46,7 @@ final class RollingUpgradeIT {
                 settings.put("patch", next);
                 replaceAll(cluster, load);
                 assertThat(cluster.member(0).ask(NEW_COMMAND).join())
-                        .contains("UnavailableException", "needs all nodes on 0.2");
+                        .contains("UnavailableException", "needs all nodes on the next release");
                 assertThat(admin.upgradeStatus(PATIENCE))
                         .isEqualTo(new UpgradeStatus(
                                 NEXT - 1, true, Map.of("client", NEXT - 1, "p0", NEXT, "p1", NEXT, "p2", NEXT)));
@@ -61,7 +61,7 @@ final class RollingUpgradeIT {
             settings.put("patch", next);
             IntStream.range(0, cluster.size()).forEach(cluster::start);
             cluster.awaitServing();
-            assertThat(cluster.member(0).ask(NEW_COMMAND).join()).contains("needs all nodes on 0.2");
+            assertThat(cluster.member(0).ask(NEW_COMMAND).join()).contains("needs all nodes on the next release");
             cluster.member(0).ask("resume").join();
             await().atMost(PATIENCE)
                     .until(() -> cluster.member(0).ask(NEW_COMMAND).join().matches("-\\d+"));
@@ -70,7 +70,8 @@ final class RollingUpgradeIT {
             settings.remove("patch");
             cluster.start(0);
             assertThat(cluster.member(0).awaitExit()).isEqualTo(3);
-            assertThat(cluster.member(0).output()).contains("has activated 0.2", "start the node with the later one");
+            assertThat(cluster.member(0).output())
+                    .contains("has activated the next release", "start the node with the later one");
         }
     }
 

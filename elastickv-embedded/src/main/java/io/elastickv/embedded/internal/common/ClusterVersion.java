@@ -3,26 +3,29 @@ package io.elastickv.embedded.internal.common;
 import java.util.List;
 
 /**
- * The cluster's active version, as this node knows it: which commands, records and messages may be used. While nodes
- * are updated one after the other that is what the oldest of them understands; once all run a later version, the
- * catalog says so, and it never goes back (ADR 0018). Thread-safe.
+ * This node's view of the active cluster version, which determines the commands, records and messages that may be used.
+ * During a rolling upgrade, the active version is the one that the oldest node supports. The catalog raises the version
+ * once all nodes support a newer one, and never lowers it (ADR 0018). Thread-safe.
  */
 public final class ClusterVersion {
-    /** What the first released version understands. */
+    /** The cluster version of the first release, commit 4d3ea7a. */
     public static final int FIRST = 1;
 
-    /** What came after the first released version. */
+    /** The cluster version of the second release, commit 385b628a. */
     public static final int SECOND = 2;
 
-    /** The release that brought each version, from {@link #FIRST} on. */
-    private static final List<String> RELEASES = List.of("the first release", "0.1");
+    /** The cluster version of the commands and formats that were added after the second release. */
+    public static final int THIRD = 3;
 
-    /** What this library understands. */
+    /** The name of the release that introduced each cluster version, starting with {@link #FIRST}. */
+    private static final List<String> RELEASES = List.of("the first release", "0.1", "the third release");
+
+    /** The newest cluster version that this library supports. */
     public static final int CURRENT = RELEASES.size();
 
     private volatile int version = FIRST;
 
-    /** A version as messages name it. */
+    /** Returns the name of a cluster version for use in messages. */
     public static String describe(int version) {
         String number = "cluster version " + version;
         return version < FIRST || version > CURRENT ? number : RELEASES.get(version - FIRST) + " (" + number + ")";
@@ -32,13 +35,13 @@ public final class ClusterVersion {
         return version;
     }
 
-    /** Whether all members understand what came with {@code wanted}. */
+    /** Returns whether all members support the cluster version {@code wanted}. */
     public boolean isAtLeast(int wanted) {
         return version >= wanted;
     }
 
-    /** Notes what the catalog says; an older one changes nothing. */
-    public synchronized void raise(int said) {
-        version = Math.max(version, said);
+    /** Records the version that the catalog reports. A lower version than the active one is ignored. */
+    public synchronized void raise(int reported) {
+        version = Math.max(version, reported);
     }
 }
