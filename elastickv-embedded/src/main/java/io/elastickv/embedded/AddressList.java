@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Lists of addresses as configuration has them: often all in one text, with spaces, and a comma at the end. */
+/**
+ * Parses and checks lists of addresses from configuration. Such a list is often a single string, and may contain spaces
+ * and a trailing comma.
+ */
 final class AddressList {
 
     private static final Pattern SEPARATORS = Pattern.compile("[,;\\s]+");
@@ -16,10 +19,10 @@ final class AddressList {
     private AddressList() {}
 
     /**
-     * Reads {@code host:port} any number of times.
+     * Parses strings that each contain any number of {@code host:port} addresses.
      *
-     * @throws IllegalArgumentException naming {@code field} and what is wrong with it; also if there are texts and none
-     *     of them names anything, as when a variable of the environment is not set
+     * @throws IllegalArgumentException if an address is malformed, or if there are strings but none contains an
+     *     address, which is typical of an unset environment variable; the message names {@code field}
      */
     static List<PeerAddress> parse(String field, Collection<String> texts) {
         List<PeerAddress> parsed = new ArrayList<>();
@@ -32,7 +35,7 @@ final class AddressList {
         }
         if (parsed.isEmpty() && !texts.isEmpty()) {
             throw new IllegalArgumentException(field + " = " + texts
-                    + ": there is no address in it; expected host:port, with commas between them");
+                    + ": the list contains no address; expected host:port entries separated by commas");
         }
         return List.copyOf(parsed);
     }
@@ -45,7 +48,9 @@ final class AddressList {
         }
     }
 
-    /** {@code address} as {@code list} writes it, if it is there. */
+    /**
+     * Returns the element of {@code list} that is equivalent to {@code address}, or {@code address} if there is none.
+     */
     static PeerAddress asWritten(List<PeerAddress> list, PeerAddress address) {
         if (list.contains(address)) {
             return address;
@@ -53,15 +58,18 @@ final class AddressList {
         return list.stream().filter(address::isSameAs).findFirst().orElse(address);
     }
 
-    /** Refuses a list with two addresses for one node: the others would be waited for in vain. */
+    /**
+     * Rejects a list that contains two addresses of the same node. The cluster would otherwise wait for a member that
+     * does not exist.
+     */
     static void checkDistinct(String field, List<PeerAddress> list) {
         Map<PeerAddress, PeerAddress> seen = new HashMap<>();
         for (PeerAddress address : list) {
             PeerAddress earlier = seen.put(address.canonical(), address);
             if (earlier != null) {
-                throw new IllegalArgumentException(field + " = " + list + ": an address is there twice"
+                throw new IllegalArgumentException(field + " = " + list + ": an address is listed twice"
                         + (earlier.equals(address) ? "" : ", as " + earlier + " and as " + address)
-                        + "; name each member once");
+                        + "; list each member only once");
             }
         }
     }

@@ -5,8 +5,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The storage of a node that was given none. The files on disk are the same with either, so it may differ from start to
- * start.
+ * Chooses the storage engine if none is configured. Both engines use the same files on disk, so the choice may differ
+ * between starts.
  */
 final class DefaultStorage {
 
@@ -14,7 +14,7 @@ final class DefaultStorage {
 
     private DefaultStorage() {}
 
-    /** Off heap where this JVM allows it. */
+    /** Returns the off-heap engine if it works in this JVM. Otherwise, logs a warning and returns the heap engine. */
     static StorageEngine choose(String node) {
         try {
             io.elastickv.embedded.internal.storage.engine.StorageEngine.OFF_HEAP.checkStart();
@@ -22,7 +22,7 @@ final class DefaultStorage {
         } catch (StorageException e) {
             LOG.warn("node {} keeps its values on the heap. {}", node, e.getMessage());
 
-            LOG.debug("why the off-heap storage does not start", e);
+            LOG.debug("the off-heap storage engine could not be started", e);
             return StorageEngine.HEAP;
         }
     }

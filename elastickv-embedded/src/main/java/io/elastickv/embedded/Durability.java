@@ -1,12 +1,20 @@
 package io.elastickv.embedded;
 
-/** What the acknowledgement of a write waits for. */
+/**
+ * Specifies how durable a write must be before the write is acknowledged.
+ *
+ * @see Elastickv#durability
+ */
 public enum Durability {
-    /** The write is in the log of a majority of replicas, synced to disk. The default. */
+    /**
+     * A write is acknowledged when a majority of replicas has written it to the log and synced the log to disk. This is
+     * the default.
+     */
     FSYNC,
     /**
-     * The write is in the log of a majority of replicas, but perhaps only in the operating system's memory: it survives
-     * the end of every process, not the failure of a majority of machines at once.
+     * A write is acknowledged when a majority of replicas has written it to the log, without waiting for a sync to
+     * disk. The write may still be only in the operating system's page cache. The write survives a crash of all
+     * processes, but can be lost if a majority of the machines fails at the same time.
      */
     MEMORY
 }

@@ -26,9 +26,8 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds and starts a node in this process. A node needs a name and a data directory; one without seeds is a whole
- * cluster. With seeds, the addresses of all initial members, it forms a cluster with them on the first start, and
- * returns to it on every later one.
+ * Configures and starts an Elastickv node in this process. A node needs a name and a data directory. Without further
+ * settings, the node is a single-node cluster:
  *
  * <pre>{@code
  * try (ElastickvNode node = Elastickv.builder().name("n1").dataDirectory(Path.of("data")).start()) {
@@ -36,11 +35,24 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Not thread-safe; each method returns the builder itself.
+ * <p>To form a larger cluster, give every node the same {@linkplain #seeds(String...) seeds}, which are the addresses
+ * of all initial members. The nodes form the cluster on their first start and rejoin it on every later start:
+ *
+ * <pre>{@code
+ * ElastickvNode node = Elastickv.builder()
+ *         .name("n1")
+ *         .address("10.0.0.1", 7801)
+ *         .seeds("10.0.0.1:7801", "10.0.0.2:7801", "10.0.0.3:7801")
+ *         .dataDirectory(Path.of("data"))
+ *         .start();
+ * node.awaitReady(Duration.ofSeconds(30));
+ * }</pre>
+ *
+ * <p>Most settings are validated by {@link #start()}, not by the method that sets them. The builder is not thread-safe.
  */
 public final class Elastickv {
 
-    /** The port of a node that was given none. */
+    /** The port that a data node uses if no port is configured. */
     public static final int DEFAULT_PORT = 7801;
 
     private @Nullable String name;
@@ -73,21 +85,38 @@ public final class Elastickv {
 
     private Elastickv() {}
 
-    /** A builder with the defaults. */
+    /**
+     * Returns a new builder with the default settings.
+     *
+     * @return a new builder
+     */
     public static Elastickv builder() {
         return new Elastickv();
     }
 
-    /** The node's name, unique in the cluster and the same at every start: letters, digits, {@code . _ -}, up to 64. */
+    /**
+     * Sets the name of the node. The name is required, must be unique in the cluster, and must be the same at every
+     * start.
+     *
+     * @param nodeName 1 to 64 letters, digits, dots, underscores or hyphens, starting with a letter or a digit
+     * @return this builder
+     */
     public Elastickv name(String nodeName) {
         this.name = nodeName;
         return this;
     }
 
     /**
-     * The host and port at which other nodes reach this one. They may differ from start to start: a node is known by
-     * its data directory. Default: 127.0.0.1, with a {@link #discovery} the IP address of this machine's host name; and
-     * {@value #DEFAULT_PORT}.
+     * Sets the host and port at which other nodes reach this node. The address may change between starts, because a
+     * node is identified by its data directory.
+     *
+     * <p>The default host is 127.0.0.1. If a {@link #discovery} is set, the default is the IP address of this machine's
+     * host name. The default port is {@value #DEFAULT_PORT}, or any free port for a storage-less node. If a
+     * {@link #bindAddress} is set, the defaults are taken from that address.
+     *
+     * @param host a host name or an IP address, but not a wildcard address such as {@code 0.0.0.0}
+     * @param port the TCP port; a storage-less node may pass 0 for any free port
+     * @return this builder
      */
     public Elastickv address(String host, int port) {
         network.host = PeerAddress.hostOf(Objects.requireNonNull(host, "host"));
@@ -95,15 +124,25 @@ public final class Elastickv {
         return this;
     }
 
-    /** The port of {@link #address}, with its default host. */
+    /**
+     * Sets only the port of the node's {@link #address}.
+     *
+     * @param port the TCP port; a storage-less node may pass 0 for any free port
+     * @return this builder
+     */
     public Elastickv port(int port) {
         network.port = port;
         return this;
     }
 
     /**
-     * Where the node listens, if that is not its {@link #address}: behind NAT or a published port, or on
-     * {@code 0.0.0.0}.
+     * Sets the local address on which the node listens. By default, the node listens on its {@link #address}. Use this
+     * setting if the node is behind NAT or a published container port, or should listen on all interfaces.
+     *
+     * @param host a local host name or IP address, or {@code 0.0.0.0} or {@code *} for all interfaces
+     * @param port the local TCP port
+     * @return this builder
+     * @throws IllegalArgumentException if the host is blank or the port is not between 0 and 65535
      */
     public Elastickv bindAddress(String host, int port) {
         network.bindAddress = new PeerAddress(host.equals("*") ? "0.0.0.0" : PeerAddress.hostOf(host), port);
@@ -111,51 +150,86 @@ public final class Elastickv {
     }
 
     /**
-     * The addresses of all initial members, {@code host:port} each, the node's own among them; also several in one
-     * text, with commas between them. Default: none.
+     * Sets the addresses of all initial members of the cluster, including this node's own address. By default, there
+     * are no seeds.
+     *
+     * @param addresses the addresses as {@code host:port}; one string may contain several addresses separated by commas
+     * @return this builder
+     * @throws IllegalArgumentException if an address is malformed, or the strings contain no address at all
      */
     public Elastickv seeds(String... addresses) {
         return seeds(Arrays.asList(addresses));
     }
 
-    /** As {@link #seeds(String...)}. */
+    /**
+     * Sets the addresses of all initial members of the cluster, like {@link #seeds(String...)}.
+     *
+     * @param addresses the addresses as {@code host:port}; one string may contain several addresses separated by commas
+     * @return this builder
+     * @throws IllegalArgumentException if an address is malformed, or the strings contain no address at all
+     */
     public Elastickv seeds(Collection<String> addresses) {
         network.seeds = AddressList.parse("seeds", addresses);
         return this;
     }
 
     /**
-     * Joins the cluster that the nodes at these addresses, {@code host:port} each, are in, instead of forming one: any
-     * live member will do, so name several. The node stores data there and is given replicas. On later starts it
-     * returns to its cluster by what its data directory says. The cluster's number of shards and of replicas stand, not
-     * this node's.
+     * Makes the node join an existing cluster instead of forming a new cluster. One running member is enough to admit
+     * the node, so list several members in case some are down. A data node cannot have both this setting and
+     * {@linkplain #seeds(String...) seeds}.
+     *
+     * <p>The cluster assigns replicas to the node after the node has joined. On later starts, the node finds its
+     * cluster from the information in its data directory. The cluster keeps its number of shards and its replication
+     * factor; this node's settings for them are ignored.
+     *
+     * @param addresses the addresses of members as {@code host:port}; one string may contain several addresses
+     *     separated by commas
+     * @return this builder
+     * @throws IllegalArgumentException if an address is malformed, or the strings contain no address at all
      */
     public Elastickv join(String... addresses) {
         return join(Arrays.asList(addresses));
     }
 
-    /** As {@link #join(String...)}. */
+    /**
+     * Makes the node join an existing cluster, like {@link #join(String...)}.
+     *
+     * @param addresses the addresses of members as {@code host:port}; one string may contain several addresses
+     *     separated by commas
+     * @return this builder
+     * @throws IllegalArgumentException if an address is malformed, or the strings contain no address at all
+     */
     public Elastickv join(Collection<String> addresses) {
         network.join = AddressList.parse("join", addresses);
         return this;
     }
 
     /**
-     * A {@link #discovery} by all A or AAAA records of these names, {@code name:port} each, such as a headless service
-     * of Kubernetes.
+     * Sets a {@link #discovery} that finds the nodes through DNS. Every A or AAAA record of the given names counts as
+     * one node. A typical name is that of a Kubernetes headless service.
+     *
+     * @param names the DNS names with the nodes' port, as {@code name:port}
+     * @return this builder
+     * @throws IllegalArgumentException if no name is given or a name is malformed
      */
     public Elastickv dns(String... names) {
         List<String> checked = List.of(names);
         if (AddressList.parse("dns", checked).isEmpty()) {
-            throw new IllegalArgumentException("dns = []: expected name:port");
+            throw new IllegalArgumentException("dns = []: no DNS name was given; pass at least one name:port");
         }
         return discovery(() -> checked);
     }
 
     /**
-     * Finds the other nodes wherever they are now, even if all have moved at once. A node with an empty directory and
-     * without {@link #seeds} joins the cluster that it finds; under the name of a member that is gone, it takes that
-     * one's place. For the first start see {@link #founder}.
+     * Sets the source from which the node learns the current addresses of the other nodes. With a discovery, the nodes
+     * find each other even if all their addresses change at the same time.
+     *
+     * <p>A node that has an empty data directory and no {@linkplain #seeds(String...) seeds} joins the cluster that it
+     * discovers. If the node has the name of a member that is gone, the node replaces that member. To start a new
+     * cluster, also set a {@link #founder}.
+     *
+     * @param source provides the current addresses of the data nodes
+     * @return this builder
      */
     public Elastickv discovery(Discovery source) {
         network.discovery = Objects.requireNonNull(source, "discovery");
@@ -163,9 +237,15 @@ public final class Elastickv {
     }
 
     /**
-     * The one node that founds a cluster if its {@link #discovery} finds none, such as the first pod of a StatefulSet;
-     * the same name on all nodes. It serves alone, and the shards get their replicas as others join. Default: nobody,
-     * so that no cluster is founded by mistake.
+     * Names the one node that may create a new cluster if its {@link #discovery} finds no existing cluster. A typical
+     * founder is the first pod of a StatefulSet. Set the same name on all nodes.
+     *
+     * <p>The founder serves requests alone at first, and the shards gain replicas as other nodes join. By default,
+     * there is no founder, so that no cluster is created by mistake. This setting requires a discovery and cannot be
+     * combined with {@code seeds} or {@code join}.
+     *
+     * @param nodeName the {@link #name} of the founding node
+     * @return this builder
      */
     public Elastickv founder(String nodeName) {
         network.founder = nodeName.strip();
@@ -173,22 +253,38 @@ public final class Elastickv {
     }
 
     /**
-     * Encrypts all traffic between nodes, and admits only those with a trusted certificate. Give it a {@link Tls},
-     * which says what is checked, or contexts of your own. Default: plain text, open to whoever reaches the port.
+     * Encrypts all traffic between nodes and admits only nodes that have a trusted certificate. By default, the traffic
+     * is not encrypted and any program that can reach the port can connect.
+     *
+     * @param contexts a {@link Tls}, whose documentation describes how certificates are checked, or your own supplier
+     *     of SSL contexts
+     * @return this builder
      */
     public Elastickv tls(Supplier<SSLContext> contexts) {
         network.tls = Tls.of(contexts);
         return this;
     }
 
-    /** {@link #tls} without certificates: see {@link Tls#sharedSecret}. */
+    /**
+     * Enables {@link #tls} with a key that is derived from a secret, so that no certificates are needed. See
+     * {@link Tls#sharedSecret} for how to choose the secret.
+     *
+     * @param secret a random string of at least 16 characters, the same on all nodes
+     * @return this builder
+     * @throws IllegalArgumentException if the secret is shorter than 16 characters
+     */
     public Elastickv sharedSecret(String secret) {
         return tls(Tls.sharedSecret(secret));
     }
 
     /**
-     * Keeps the cluster from activating a later version, as {@link io.elastickv.api.ClusterAdmin#holdUpgrade} does.
-     * With 1 the first release, which knows no such hold, can return. Default: what this library understands.
+     * Prevents the cluster from activating a cluster version later than the given version. The effect is similar to
+     * {@link io.elastickv.api.ClusterAdmin#holdUpgrade}. Set 1 to keep a rollback to the first release possible,
+     * because the first release does not support {@code holdUpgrade}. The default is the latest version that this
+     * library supports.
+     *
+     * @param version the latest cluster version that may be activated, at least 1
+     * @return this builder
      */
     public Elastickv maxClusterVersion(int version) {
         this.maxClusterVersion = version;
@@ -196,54 +292,86 @@ public final class Elastickv {
     }
 
     /**
-     * What fails together with this node, such as a rack or a data centre: letters, digits, {@code . _ -}, up to 64.
-     * The replicas of a shard are put into different zones where there are enough. Default: none, which is a zone of
-     * its own.
+     * Sets the node's zone. A zone is a group of nodes that can fail together, such as a rack or a data center. The
+     * replicas of a shard are placed in different zones if there are enough zones. By default, the node counts as a
+     * zone of its own.
+     *
+     * @param name up to 64 letters, digits, dots, underscores or hyphens, starting with a letter or a digit; empty for
+     *     no zone
+     * @return this builder
      */
     public Elastickv zone(String name) {
         this.zone = Objects.requireNonNull(name, "zone");
         return this;
     }
 
-    /** Where the node keeps its data; made if it is missing. There is no default: temporary data is chosen by name. */
+    /**
+     * Sets the directory in which the node stores its data. The directory is created if it does not exist. This setting
+     * is required unless the node is {@link #storageless}. There is no default, so data never goes to a temporary
+     * directory by accident.
+     *
+     * @param directory the data directory; a leading {@code ~} stands for the user's home directory
+     * @return this builder
+     */
     public Elastickv dataDirectory(Path directory) {
         this.dataDirectory = directory;
         return this;
     }
 
     /**
-     * The node keeps no data: it only brings operations to the members, some of which {@link #seeds} or {@link #join}
-     * name.
+     * Makes this a storage-less node, which stores no data and only routes operations to the members that do. The node
+     * finds the cluster through {@link #seeds(String...) seeds}, {@link #join(String...) join} or a {@link #discovery}.
+     * The addresses of some of the members are enough.
+     *
+     * @return this builder
      */
     public Elastickv storageless() {
         this.storageless = true;
         return this;
     }
 
-    /** How many shards the cluster has at first, 1 to 16384; the same on all initial members. Default: 8. */
+    /**
+     * Sets the number of shards with which a new cluster starts. Use the same value on all initial members. The default
+     * is 8.
+     *
+     * @param count the initial number of shards, from 1 to 16384
+     * @return this builder
+     */
     public Elastickv shards(int count) {
         this.shards = count;
         return this;
     }
 
     /**
-     * On how many members each shard is, if there are as many; the same on all initial members. Default: 3. Later it is
-     * changed by {@link io.elastickv.api.ClusterAdmin#setReplicationFactor}.
+     * Sets the number of replicas of each shard in a new cluster. A cluster with fewer data nodes keeps one replica on
+     * each of them. Use the same value on all initial members. The default is 3. To change the value in an existing
+     * cluster, call {@link io.elastickv.api.ClusterAdmin#setReplicationFactor}.
+     *
+     * @param count the number of replicas per shard, from 1 to 7
+     * @return this builder
      */
     public Elastickv replicationFactor(int count) {
         this.replicationFactor = count;
         return this;
     }
 
-    /** What an acknowledgement waits for. Default: {@link Durability#FSYNC}. */
+    /**
+     * Sets how durable a write must be before the write is acknowledged. The default is {@link Durability#FSYNC}.
+     *
+     * @param choice the durability level
+     * @return this builder
+     */
     public Elastickv durability(Durability choice) {
         this.durability = Objects.requireNonNull(choice, "durability");
         return this;
     }
 
     /**
-     * Where values are kept in memory. Default: {@link StorageEngine#OFF_HEAP} where the JVM allows it, otherwise
-     * {@link StorageEngine#HEAP} with a warning.
+     * Sets where the node keeps values in memory. The default is {@link StorageEngine#OFF_HEAP} if the JVM allows it.
+     * Otherwise, the node logs a warning and uses {@link StorageEngine#HEAP}.
+     *
+     * @param choice the storage engine
+     * @return this builder
      */
     public Elastickv storage(StorageEngine choice) {
         this.storage = Objects.requireNonNull(choice, "storage");
@@ -251,24 +379,38 @@ public final class Elastickv {
     }
 
     /**
-     * How many bytes the whole process may use. Before its data outgrows that, or the heap if the values are kept
-     * there, writes to the node's shards are refused with {@link io.elastickv.api.OverloadedException}. Default: the
-     * limit of its container, or the machine's memory.
+     * Sets how much memory the whole process may use. When the stored data approaches this limit, writes to the node's
+     * shards are rejected with {@link io.elastickv.api.OverloadedException}. If values are kept on the heap, writes are
+     * also rejected when the data approaches the maximum heap size. The default is the memory limit of the container,
+     * or else the machine's memory.
+     *
+     * @param bytes the limit in bytes, at least 64 MiB
+     * @return this builder
      */
     public Elastickv memoryLimit(long bytes) {
         this.memoryLimit = bytes;
         return this;
     }
 
-    /** How long an operation may last; {@code withTimeout} changes it per call. Default: 5 s. */
+    /**
+     * Sets the default timeout of an operation. To use another timeout for some operations, call
+     * {@link io.elastickv.api.KeyValueStore#withTimeout}. The default is 5 seconds.
+     *
+     * @param timeout the timeout, from 1 millisecond to 1 hour
+     * @return this builder
+     */
     public Elastickv requestTimeout(Duration timeout) {
         this.requestTimeout = Objects.requireNonNull(timeout, "requestTimeout");
         return this;
     }
 
     /**
-     * After how long without hearing from its leader a shard elects another, at the earliest; a process that ends is
-     * noticed sooner. Default: 1 s. Below the longest pause of a JVM it causes needless elections.
+     * Sets the minimum time that a shard's replicas wait for a message from their leader before they elect a new
+     * leader. If the leader's process exits, the replicas notice that sooner. A timeout shorter than the longest JVM
+     * pause causes unnecessary elections. The default is 1 second.
+     *
+     * @param timeout the timeout, from 100 milliseconds to 1 minute
+     * @return this builder
      */
     public Elastickv electionTimeout(Duration timeout) {
         this.electionTimeout = Objects.requireNonNull(timeout, "electionTimeout");
@@ -276,35 +418,48 @@ public final class Elastickv {
     }
 
     /**
-     * Lets leaders answer linearizable reads at once, instead of asking a majority first whether they still lead. By
-     * default nothing is assumed of clocks, and each read waits for such a round of messages, together with the others
-     * that came meanwhile.
+     * Lets a leader answer linearizable reads immediately while it holds a leader lease. By default, the node makes no
+     * assumptions about clocks, and each read waits until a majority of replicas has confirmed the leader (a ReadIndex
+     * round). Concurrent reads share one such round.
      *
-     * <p><b>It assumes that the monotonic clocks of all nodes run equally fast, but for a tenth.</b> Hardware keeps to
-     * that by far, and neither a wrong time of day nor a pause of a process matters. But where a virtual machine is
-     * stopped together with its clock and goes on later, as when it is suspended, moved or restored from a snapshot,
-     * its node may for a moment answer reads with values that others have replaced meanwhile. Writes are safe in any
-     * case.
+     * <p><b>Leader leases assume that the rates of the nodes' monotonic clocks differ by at most 10 %.</b> Hardware
+     * clocks are far more accurate than that. A wrong time of day or a paused process does no harm. However, the clock
+     * of a virtual machine may stop while the machine is suspended, migrated or restored from a snapshot. When such a
+     * machine resumes, its node may briefly return stale values. Writes are safe in every case.
      *
-     * <p>To be set on all nodes: one without it promises its leaders nothing, and where a majority does not promise,
-     * they ask as before. A lease lasts three tenths of an {@link #electionTimeout}, at most 0.3 s. Nobody else is
-     * elected before it is over, so after a crash the next leader comes up to half a second later; and for 0.3 s after
-     * its start a node elects nobody.
+     * <p>Enable this setting on all nodes. A node without the setting does not grant leases, and a leader without a
+     * lease from a majority falls back to ReadIndex rounds.
+     *
+     * <p>A lease lasts 30 % of the {@link #electionTimeout}, but at most 0.3 seconds. No other leader can be elected
+     * before the lease expires, so failover after a crash takes up to half a second longer. A node also does not vote
+     * during the first 0.3 seconds after its start.
+     *
+     * @return this builder
      */
     public Elastickv leaseReads() {
         this.leaseReads = true;
         return this;
     }
 
-    /** How many event loops, threads that own the shards' replicas. Default: half as many as processors. */
+    /**
+     * Sets the number of event loops, which are the threads that run the node's replicas. The default is half the
+     * number of processors, but at least 1.
+     *
+     * @param count the number of event loops, from 1 to 256
+     * @return this builder
+     */
     public Elastickv eventLoops(int count) {
         this.eventLoops = count;
         return this;
     }
 
     /**
-     * How many operations may be under way. More futures are refused with {@link io.elastickv.api.OverloadedException};
-     * blocking calls wait for room until their timeout. Default: 65,536.
+     * Sets how many operations started on this node may be in flight at the same time. At the limit, asynchronous
+     * operations fail with {@link io.elastickv.api.OverloadedException}, and blocking operations wait for free capacity
+     * until their timeout. The default is 65,536.
+     *
+     * @param count the maximum number of operations, from 1 to 10,000,000
+     * @return this builder
      */
     public Elastickv maxPendingOperations(int count) {
         this.maxPendingOperations = count;
@@ -312,9 +467,15 @@ public final class Elastickv {
     }
 
     /**
-     * How many bytes the pending operations may hold before more are refused. Default: an eighth of the heap that 64
-     * MiB leave free, 256 MiB at most. More than a quarter of it does not fit beside what becomes of the operations:
-     * then it is a quarter, and a warning says so.
+     * Sets how many bytes of keys and values the operations in flight may hold before further operations are rejected.
+     * The default is one eighth of the usable heap, but at most 256 MiB. The usable heap is the maximum heap size minus
+     * 64 MiB.
+     *
+     * <p>The node needs additional heap to process each operation. A value above one quarter of the usable heap is
+     * therefore reduced to that quarter, and the node logs a warning.
+     *
+     * @param bytes the limit in bytes, which must be positive
+     * @return this builder
      */
     public Elastickv maxPendingBytes(long bytes) {
         this.maxPendingBytes = bytes;
@@ -322,8 +483,12 @@ public final class Elastickv {
     }
 
     /**
-     * Completes futures and calls listeners. What it refuses, or would run on the thread that hands it over, runs on
-     * daemon threads of the node; they run all by default.
+     * Sets the executor that completes futures and calls listeners. By default, the node uses its own daemon threads.
+     * The node also uses those threads for a task that the executor rejects or would run directly on the submitting
+     * thread.
+     *
+     * @param executor the executor for callbacks; shut it down only after closing the node
+     * @return this builder
      */
     public Elastickv callbackExecutor(Executor executor) {
         this.callbackExecutor = Objects.requireNonNull(executor, "callbackExecutor");
@@ -331,10 +496,14 @@ public final class Elastickv {
     }
 
     /**
-     * Goes on although acknowledged writes may be lost. With {@link Durability#MEMORY} a node whose machine lost its
-     * memory takes no part in elections before it has got back from its leader what it may have acknowledged. If all
-     * machines of a cluster lost power at the same time there is no such leader: then start all of its nodes with this,
-     * once. What they had not written to their disks is lost, and the replicas agree on what is left.
+     * Lets the node resume service even though acknowledged writes may have been lost.
+     *
+     * <p>With {@link Durability#MEMORY}, a node can lose acknowledged writes if its machine crashes or loses power.
+     * Such a node does not take part in elections until it has recovered those writes from the leader. If all machines
+     * of a cluster lose power at the same time, no leader is left to recover from. In that case, start all nodes once
+     * with this setting. Writes that had not reached a disk are lost, and the replicas agree on the remaining data.
+     *
+     * @return this builder
      */
     public Elastickv acceptMemoryLoss() {
         this.acceptMemoryLoss = true;
@@ -342,10 +511,19 @@ public final class Elastickv {
     }
 
     /**
-     * When a shard's replica is written to a checkpoint, so that a restart need not replay what came before and the log
-     * can let it go: when its log has grown by {@code minimumBytes} and by the size of its last checkpoint, or when it
-     * keeps the node's whole log, larger than {@code logLimitBytes}, from letting go. Defaults: 16 MiB and 512 MiB.
-     * Smaller ones make restarts faster and cost more writing.
+     * Sets when a replica writes a checkpoint, which is a copy of its state on disk. A restart replays only the log
+     * entries after the checkpoint, and the checkpoint allows older entries to be deleted. Smaller values make restarts
+     * faster but cause more disk writes.
+     *
+     * <p>A replica writes a checkpoint when its log has grown by at least {@code minimumBytes} and by at least the size
+     * of its last checkpoint. A replica also writes a checkpoint when the log that all replicas of the node share is
+     * larger than {@code logLimitBytes} and the replica prevents the oldest part from being deleted.
+     *
+     * @param minimumBytes the minimum growth of a replica's log between checkpoints, in bytes; the default is 16 MiB
+     * @param logLimitBytes the size of the node's log, in bytes, above which even idle replicas write checkpoints; the
+     *     default is 512 MiB
+     * @return this builder
+     * @throws IllegalArgumentException if either value is not positive
      */
     public Elastickv checkpoints(long minimumBytes, long logLimitBytes) {
         this.checkpoints = new CheckpointPolicy(
@@ -357,8 +535,12 @@ public final class Elastickv {
     }
 
     /**
-     * After how long of silence the replicas of a node are made anew on others; until then it is expected to come back,
-     * and nothing moves. The same on all nodes. Default: 5 minutes, longer than a restart.
+     * Sets how long a node must be unreachable before its replicas are rebuilt on other nodes. Until then, the cluster
+     * expects the node to return and does not move its replicas. Use the same value on all nodes. The default is 5
+     * minutes, which leaves enough time for a restart.
+     *
+     * @param silence the time without contact, from 1 second to 30 days
+     * @return this builder
      */
     public Elastickv replaceDeadNodesAfter(Duration silence) {
         this.replaceAfter = Objects.requireNonNull(silence, "silence");
@@ -366,8 +548,12 @@ public final class Elastickv {
     }
 
     /**
-     * When load is spread over the nodes. The same on all nodes, as the one that leads the catalog decides for all.
-     * Default: {@link LoadSpreading#WHEN_SATURATED}.
+     * Sets when the cluster redistributes load across its nodes. Use the same value on all nodes, because the setting
+     * of the node that currently leads the catalog (the Raft group that stores the cluster's metadata) applies to the
+     * whole cluster. The default is {@link LoadSpreading#WHEN_SATURATED}.
+     *
+     * @param when the condition under which load is redistributed
+     * @return this builder
      */
     public Elastickv spreadLoad(LoadSpreading when) {
         this.spreading = Objects.requireNonNull(when, "spreadLoad");
@@ -375,9 +561,16 @@ public final class Elastickv {
     }
 
     /**
-     * Lets the cluster say when it needs more or fewer nodes, and the application start and stop them. Given to several
-     * nodes, or all, one at a time uses it: the one that leads the catalog. Default: nodes come and go as they are
-     * started and drained.
+     * Enables automatic scaling. The cluster decides when it needs more or fewer nodes, and the application starts and
+     * stops those nodes through the provisioner. By default, the cluster's size changes only when you start or drain
+     * nodes.
+     *
+     * <p>You can set this on several nodes or on all nodes. Only the node that currently leads the catalog (the Raft
+     * group that stores the cluster's metadata) uses its policy and provisioner.
+     *
+     * @param policy the rules for when to add and remove nodes
+     * @param provisioner the application's code that starts and stops nodes
+     * @return this builder
      */
     public Elastickv scaling(ScalingPolicy policy, NodeProvisioner provisioner) {
         this.scaling = new NodeConfig.Scaling(
@@ -386,38 +579,42 @@ public final class Elastickv {
     }
 
     /**
-     * Answers {@code jmx=RAFT} of JGroups' probe on this TCP port of the loopback interface, with what JMX shows of
-     * each replica. Default: 0, no such port.
+     * Opens a TCP port on the loopback interface for the JGroups probe tool. The node answers the query
+     * {@code jmx=RAFT} with the JMX attributes of each replica. By default, no such port is opened. A storage-less node
+     * cannot have a probe port.
+     *
+     * @param loopbackPort the TCP port, or 0 for none
+     * @return this builder
      */
     public Elastickv probePort(int loopbackPort) {
         network.probePort = loopbackPort;
         return this;
     }
 
-    /** For tests that place replicas themselves: the node never does anything to the placement by itself. */
+    /** Turns off the placement driver, for tests that place the replicas themselves. */
     Elastickv withoutPlacementDriver() {
         return driving(NodeConfig.Driving.OFF);
     }
 
-    /** For tests that look over the driver's shoulder, or have it give up sooner. */
+    /** Configures the placement driver, for tests that observe the driver or shorten its timeouts. */
     Elastickv driving(NodeConfig.Driving how) {
         this.driving = how;
         return this;
     }
 
-    /** For tests: the size of the log's files in bytes. */
+    /** Sets the size of a log segment file in bytes. For tests only. */
     Elastickv segmentBytes(long bytes) {
         this.segmentBytes = bytes;
         return this;
     }
 
-    /** For tests: how many bytes per second of its checkpoints the node reads for others. */
+    /** Limits the rate, in bytes per second, at which the node reads snapshots for other nodes. For tests only. */
     Elastickv snapshotBytesPerSecond(long bytes) {
         this.snapshotBytesPerSecond = bytes;
         return this;
     }
 
-    /** For tests: what may pass between nodes, and what time it is. */
+    /** Sets a filter for the traffic between nodes and replaces the wall clock. For tests only. */
     Elastickv faults(LinkFilter filter, LongSupplier clockMillis) {
         network.linkFilter = filter;
         this.wallMillis = clockMillis;
@@ -425,15 +622,17 @@ public final class Elastickv {
     }
 
     /**
-     * Starts the node. Returns as soon as its network is up and what it has stored is read, a second or so for each
-     * gigabyte: operations wait for the cluster to form, each until its timeout; {@link ElastickvNode#awaitReady} waits
-     * for it explicitly.
+     * Validates the settings and starts the node. This method returns when the node's network is up and its stored data
+     * is loaded, which takes roughly one second per gigabyte.
      *
-     * @throws IllegalArgumentException if a field has a value that it cannot have, or two contradict each other; the
-     *     message names them
-     * @throws IllegalStateException if the port is in use, the directory cannot be used, its data cannot be read, or
-     *     the JVM lacks the flags of {@link StorageEngine#OFF_HEAP} although that was chosen; the message says what to
-     *     do
+     * <p>The cluster may not have formed yet when this method returns. Until the cluster has formed, each operation
+     * waits up to its timeout. To wait explicitly, call {@link ElastickvNode#awaitReady}.
+     *
+     * @return the running node, which the caller must close
+     * @throws IllegalArgumentException if a setting is invalid or two settings conflict; the message names the settings
+     * @throws IllegalStateException if the port is in use, the data directory cannot be used, the stored data cannot be
+     *     read, or {@link StorageEngine#OFF_HEAP} was chosen and the JVM lacks the required flags; the message explains
+     *     how to fix the problem
      */
     public ElastickvNode start() {
         return EmbeddedNode.start(check());
@@ -444,11 +643,11 @@ public final class Elastickv {
 
         if (storageless && dataDirectory != null) {
             throw new IllegalArgumentException("storageless = true and dataDirectory = " + dataDirectory
-                    + ": a storage-less node has no data directory; leave one of the two out");
+                    + ": a storage-less node has no data directory; remove one of the two settings");
         }
         if (!storageless && dataDirectory == null) {
             throw new IllegalArgumentException(
-                    "dataDirectory is not set: say where the node keeps its data, or choose storageless()");
+                    "dataDirectory is not set: set the directory for the node's data, or call storageless()");
         }
         Path directory = dataDirectory == null ? null : HomeDirectory.resolve(dataDirectory);
         SettingChecks.zone(zone);
@@ -459,7 +658,7 @@ public final class Elastickv {
         SettingChecks.range("maxPendingOperations", maxPendingOperations, 1, 10_000_000);
         if (memoryLimit != null && memoryLimit < 64L << 20) {
             throw new IllegalArgumentException(
-                    "memoryLimit = " + memoryLimit + ": is in bytes, and must be at least 64 MiB");
+                    "memoryLimit = " + memoryLimit + ": the limit is in bytes and must be at least 64 MiB");
         }
         if (maxPendingBytes != null && maxPendingBytes < 1) {
             throw new IllegalArgumentException("maxPendingBytes = " + maxPendingBytes + ": must be positive");

@@ -3,14 +3,19 @@ package io.elastickv.embedded;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What shells do to a path that begins with {@code ~}, and Java does not. */
+/**
+ * Expands a leading {@code ~} in a path to the user's home directory, as a shell does. Java does not do this itself.
+ */
 final class HomeDirectory {
 
     private static final Path TILDE = Path.of("~");
 
     private HomeDirectory() {}
 
-    /** The path in the user's home directory that is meant; {@code path} itself if it is there under this very name. */
+    /**
+     * Returns {@code path} with a leading {@code ~} expanded. A path that exists under its literal name is returned
+     * unchanged.
+     */
     static Path resolve(Path path) {
         if (!path.startsWith(TILDE) || Files.exists(path)) {
             return path;

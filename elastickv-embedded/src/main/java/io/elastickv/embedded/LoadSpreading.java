@@ -1,16 +1,24 @@
 package io.elastickv.embedded;
 
 /**
- * When load is a reason to split shards, to move them and their leaderships, and to relieve hot keys. Spread load costs
- * more in all, as fewer operations share each write to the log and each message, so it pays only where a node can do no
- * more.
+ * Specifies when the cluster redistributes load by splitting shards, moving replicas and leaders, and relieving hot
+ * keys.
+ *
+ * <p>Spreading load increases the total cost, because fewer operations share each log write and each message. Spreading
+ * therefore pays off only when a node has reached its capacity.
+ *
+ * @see Elastickv#spreadLoad
  */
 public enum LoadSpreading {
-    /** A node is short of processors, disk or network bandwidth while another one has some to spare. The default. */
+    /**
+     * Spreads load when one node is short of CPU, disk or network bandwidth and another node has spare capacity. This
+     * is the default.
+     */
     WHEN_SATURATED,
     /**
-     * Nodes carry unequal load, however much of their capacity is in use: to spread load before any is saturated, and
-     * for demonstrations on one machine, where nodes share their processors.
+     * Spreads load whenever the nodes are loaded unevenly, regardless of how much of their capacity is in use. Use this
+     * value to spread load before any node is saturated, or for a demonstration in which the nodes share the processors
+     * of one machine.
      */
     WHEN_UNEVEN
 }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What the builder was told about the network, and its checks. */
+/** Holds and validates the network settings of the {@link Elastickv} builder. */
 final class NetworkSettings {
     @Nullable
     String host;
@@ -36,31 +36,38 @@ final class NetworkSettings {
     int probePort;
     LinkFilter linkFilter = LinkFilter.OPEN;
 
-    /** @param directory null if the node is storage-less */
+    /**
+     * Validates the settings, applies the defaults, and returns the node's network configuration.
+     *
+     * @param directory the data directory, or null if the node is storage-less
+     */
     NodeConfig.Network check(@Nullable Path directory) {
         boolean storageless = directory == null;
         PeerAddress address = address(storageless);
         if (directory != null) {
-            // A member may be started elsewhere with the lists that it had.
+            // An existing member may restart at a new address with its old lists, so its address is not checked against
+            // them.
             SettingChecks.members(NodeDirectory.hasCluster(directory) ? null : address, seeds, join);
         }
         List<PeerAddress> contacts = storageless
                 ? Stream.concat(seeds.stream(), join.stream()).distinct().toList()
                 : seeds;
         if (storageless && contacts.isEmpty() && discovery == null) {
-            throw new IllegalArgumentException("seeds = []: a storage-less node needs the address of some member");
+            throw new IllegalArgumentException(
+                    "seeds = []: a storage-less node needs the address of at least one member;"
+                            + " set seeds, join, dns or discovery");
         }
         if (founder != null && (discovery == null || !seeds.isEmpty() || !join.isEmpty())) {
-            throw new IllegalArgumentException(
-                    "founder = " + founder + ": goes with dns or discovery, and with neither seeds nor join");
+            throw new IllegalArgumentException("founder = " + founder
+                    + ": this setting requires dns or discovery, and cannot be combined with seeds or join");
         }
         SettingChecks.range("probePort", probePort, 0, 65_535);
         if (storageless && probePort != 0) {
             throw new IllegalArgumentException(
-                    "probePort = " + probePort + ": a storage-less node has no replicas to show");
+                    "probePort = " + probePort + ": a storage-less node has no replicas to probe; remove the setting");
         }
         if (tls != null && tls.get() == null) {
-            throw new IllegalArgumentException("tls: the supplier gives no SSLContext");
+            throw new IllegalArgumentException("tls: the supplier returned null instead of an SSLContext");
         }
         Discovery source = discovery;
         return new NodeConfig.Network(
@@ -82,9 +89,10 @@ final class NetworkSettings {
         int actualPort =
                 port >= 0 ? port : bindAddress != null ? bindAddress.port() : storageless ? 0 : Elastickv.DEFAULT_PORT;
         if (!storageless && (actualPort == 0 || (bindAddress != null && bindAddress.port() == 0))) {
-            throw new IllegalArgumentException("port = 0: a node that stores data needs a port that others know");
+            throw new IllegalArgumentException(
+                    "port = 0: a node that stores data needs a fixed port, so that other nodes can reach it");
         }
-        // The others know this node as the seeds write it.
+        // Use the spelling from the seed list, because the other nodes know this node by that spelling.
         return AddressList.asWritten(seeds, new PeerAddress(actualHost, actualPort));
     }
 
@@ -98,7 +106,9 @@ final class NetworkSettings {
                     : InetAddress.getLocalHost().getHostAddress();
         } catch (UnknownHostException e) {
             throw new IllegalArgumentException(
-                    "address is not set, and this machine does not know its own: " + e.getMessage(), e);
+                    "address is not set, and this machine's host name cannot be resolved; set the address: "
+                            + e.getMessage(),
+                    e);
         }
     }
 }

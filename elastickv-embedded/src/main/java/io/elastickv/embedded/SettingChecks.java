@@ -7,8 +7,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses what settings of a node cannot be, with an {@link IllegalArgumentException} that names the setting, its
- * value, and what to do.
+ * Validates the settings of a node. An invalid setting causes an {@link IllegalArgumentException} whose message names
+ * the setting, its value, and the remedy.
  */
 final class SettingChecks {
 
@@ -17,62 +17,67 @@ final class SettingChecks {
 
     private SettingChecks() {}
 
-    /** The name of a node, which must have one. */
+    /** Validates and returns the node's name, which is required. */
     static String name(@Nullable String name) {
         if (name == null || !NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("name = " + name
-                    + ": must be 1 to 64 letters, digits, '.', '_' or '-', not starting with a sign"
+                    + ": must be 1 to 64 letters, digits, '.', '_' or '-', and start with a letter or a digit"
                     + (name != null && !name.equals(name.strip()) ? "; there is white space around it" : ""));
         }
         return name;
     }
 
-    /** The name of a zone; none if it is empty. */
+    /** Validates the name of a zone. An empty name means that the node has no zone. */
     static void zone(String zone) {
         if (!zone.isEmpty() && !NAME.matcher(zone).matches()) {
-            throw new IllegalArgumentException(
-                    "zone = " + zone + ": must be up to 64 letters, digits, '.', '_' or '-', not starting with a sign");
+            throw new IllegalArgumentException("zone = " + zone
+                    + ": must be up to 64 letters, digits, '.', '_' or '-', and start with a letter or a digit");
         }
     }
 
     /**
-     * The node's own address, at which others reach it.
+     * Validates the address at which other nodes reach this node.
      *
-     * @param port -1 if none was given
+     * @param port the port, or -1 if no port was configured
      */
     static void address(String host, int port) {
         if (host.isBlank()) {
             throw new IllegalArgumentException("address: the host must not be empty");
         }
         if (host.indexOf(':') >= 0 && !PeerAddress.isIpv6(host)) {
-            throw new IllegalArgumentException(
-                    "address: host = " + host + " is no host; give the port as the second argument");
+            throw new IllegalArgumentException("address: host = " + host
+                    + " is not a host name or IP address; give the port as the second argument");
         }
         if (isAnyAddress(host)) {
             throw new IllegalArgumentException("address: host = " + host
-                    + " is every address of this machine; name the one at which other nodes reach it"
-                    + ", and give this one to bindAddress");
+                    + " is a wildcard address; set the address at which other nodes reach this node"
+                    + ", and pass the wildcard address to bindAddress");
         }
         if (port < -1 || port > 65_535) {
             throw new IllegalArgumentException("port = " + port + ": must be within 0-65535");
         }
     }
 
-    /** The other members that a node at {@code address} forms a cluster with, or joins; null for any address. */
+    /**
+     * Validates the {@code seeds} and {@code join} lists against each other and against the node's own address.
+     *
+     * @param address the node's own address, or null to skip the checks that involve the address
+     */
     static void members(@Nullable PeerAddress address, List<PeerAddress> seeds, List<PeerAddress> join) {
         AddressList.checkDistinct("seeds", seeds);
         if (!join.isEmpty() && !seeds.isEmpty()) {
             throw new IllegalArgumentException("join = " + join + " and seeds = " + seeds
-                    + ": a node joins a cluster that is there, or forms one with its seeds; leave one of the two out");
+                    + ": a node either joins an existing cluster or forms a new cluster with its seeds;"
+                    + " remove one of the two settings");
         }
         if (address != null && !seeds.isEmpty() && !seeds.contains(address)) {
             throw new IllegalArgumentException("seeds = " + seeds + ": lacks the node's own address " + address
-                    + ", as other members name it; seeds are the addresses of all initial members, and address() says"
-                    + " which of them this node is");
+                    + "; the seeds must list all initial members, and address() must be set to"
+                    + " this node's entry in that list");
         }
         if (address != null && join.stream().anyMatch(address::isSameAs)) {
             throw new IllegalArgumentException(
-                    "join = " + join + ": names the node's own address; name members of the cluster that it joins");
+                    "join = " + join + ": names the node's own address; list only members of the cluster to join");
         }
     }
 

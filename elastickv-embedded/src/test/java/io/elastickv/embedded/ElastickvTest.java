@@ -48,10 +48,10 @@ class ElastickvTest {
     @Test
     void addressesAreWellFormed() {
         assertRefused(node().address(" ", 7801), "address: the host must not be empty");
-        assertRefused(node().address("0.0.0.0", 7801), "host = 0.0.0.0", "at which other nodes reach it");
+        assertRefused(node().address("0.0.0.0", 7801), "host = 0.0.0.0", "at which other nodes reach this node");
         assertRefused(node().address("h", 65_536), "port = 65536");
         assertRefused(node().address("h", -2), "port = -2");
-        assertRefused(node().address("h", 0), "port = 0", "a port that others know");
+        assertRefused(node().address("h", 0), "port = 0", "needs a fixed port");
         assertThatNullPointerException()
                 .isThrownBy(() -> Elastickv.builder().address(null, 1))
                 .withMessage("host");
@@ -68,7 +68,7 @@ class ElastickvTest {
                 node().address("h", 7801).seeds("h:7802", "h:7803"),
                 "seeds = [h:7802, h:7803]",
                 "lacks the node's own address h:7801");
-        assertRefused(node().address("h", 7801).seeds("h:7801", "h:7802", "h:7801"), "an address is there twice");
+        assertRefused(node().address("h", 7801).seeds("h:7801", "h:7802", "h:7801"), "an address is listed twice");
     }
 
     /** All of it is right but the last to be looked at, so nothing is started. */
@@ -94,7 +94,7 @@ class ElastickvTest {
     void whatCannotBeMeantIsNamed() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Elastickv.builder().seeds(" , "))
-                .withMessageContaining("there is no address in it");
+                .withMessageContaining("the list contains no address");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Elastickv.builder().seeds("http://h:7801"))
                 .withMessageContaining("not of the form host:port");
