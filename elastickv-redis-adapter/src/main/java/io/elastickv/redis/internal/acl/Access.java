@@ -1,17 +1,17 @@
 package io.elastickv.redis.internal.acl;
 
-/** What a command does to a key's value, or what a pattern allows. */
+/** The kind of access to a key's value that a command requires or that a key pattern grants. */
 public enum Access {
-    /** Neither, as {@code EXISTS} and {@code STRLEN}: any pattern that matches will do. */
+    /** Neither read nor write access, as for {@code EXISTS} and {@code STRLEN}. Any matching pattern is sufficient. */
     NONE,
-    /** The client learns of the value. */
+    /** The value is revealed to the client. */
     READ,
-    /** The value is set, changed or removed. */
+    /** The value is set, modified or removed. */
     WRITE,
-    /** Both. */
+    /** Both read and write access. */
     READ_WRITE;
 
-    /** The one that stands for these two. */
+    /** Returns the constant for the given combination of read and write access. */
     public static Access of(boolean read, boolean write) {
         if (read) {
             return write ? READ_WRITE : READ;

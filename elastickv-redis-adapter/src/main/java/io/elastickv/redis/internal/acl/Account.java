@@ -3,8 +3,9 @@ package io.elastickv.redis.internal.acl;
 import java.util.List;
 
 /**
- * What connections hold of their user. They share it, so new rules reach all of them at once, also one that
- * authenticates while the file is loaded. Thread-safe.
+ * A reference to the current rules of a user. All connections of the user share one account, so reloaded rules apply to
+ * all of them immediately. This includes a connection that authenticates while the ACL file is being loaded.
+ * Thread-safe.
  */
 public final class Account {
 
@@ -14,12 +15,15 @@ public final class Account {
         this.user = user;
     }
 
-    /** The rules in force; once the account is revoked they are off and allow nothing. */
+    /** Returns the user's current rules. After the account is revoked, the user is off and has no permissions. */
     public User user() {
         return user;
     }
 
-    /** Takes new rules, unless they shut out those who came in under the old ones; tells whether it did. */
+    /**
+     * Replaces the rules and returns true, unless the new rules must lock out existing connections. That is the case if
+     * the user is switched off, or if a user without a password gets one.
+     */
     boolean update(User next) {
         boolean stays = next.on() && (next.noPassword() || !user.noPassword());
         if (stays) {

@@ -13,7 +13,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Reads a file in the format of Redis' {@code aclfile}. Errors tell the number of the line, and nothing of its text.
+ * Reads a file in the format of Redis's {@code aclfile}. Error messages give the line number but never the text of the
+ * line.
  */
 final class AclFile {
 
@@ -21,7 +22,7 @@ final class AclFile {
 
     private AclFile() {}
 
-    /** The users of the file by name; it must not define those that are {@code taken}. */
+    /** Returns the file's users by name. The file must not define any of the names in {@code taken}. */
     static Map<String, User> read(Path file, Set<String> taken) {
         String text;
         try {

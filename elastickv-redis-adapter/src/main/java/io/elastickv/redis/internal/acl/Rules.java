@@ -15,8 +15,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the rules of a user as Redis' {@code ACL SETUSER} does, from left to right. An error tells a rule's number and
- * never its text: any word may be a password that lacks its {@code >}, or the rest of one with a space.
+ * Parses the rules of a user from left to right, as Redis's {@code ACL SETUSER} does. Error messages give the position
+ * of a rule but never its text. Any word could be a password whose leading {@code >} is missing, or the second half of
+ * a password that contains a space.
  */
 public final class Rules {
 
@@ -35,9 +36,9 @@ public final class Rules {
     private Rules() {}
 
     /**
-     * The user that {@code rules} define; both texts count as their bytes in UTF-8.
+     * Returns the user that {@code rules} define. The name and the rules are interpreted as their UTF-8 bytes.
      *
-     * @throws IllegalArgumentException if the name or a rule is not valid
+     * @throws IllegalArgumentException if the name or a rule is invalid
      */
     public static User parse(String name, String rules) {
         String bytes = checkName(asBytes(name));
@@ -69,7 +70,10 @@ public final class Rules {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 
-    /** Where the name was forgotten, a password would become one, and names are shown and logged. */
+    /**
+     * Rejects a name that looks like a password rule. If the name were omitted by mistake, the password would become
+     * the name, and names are displayed and logged.
+     */
     private static String checkName(String name) {
         require(NAME.matcher(name).matches(), "a user's name must be one word that does not begin with > or #");
         return name;
@@ -92,7 +96,9 @@ public final class Rules {
             }
             case '&' -> addChannels(rule);
             case '+', '-' -> addCommands(lower);
-            case '(' -> throw new IllegalArgumentException("selectors are not supported: define a user for each");
+            case '(' ->
+                throw new IllegalArgumentException(
+                        "selectors are not supported: define a separate user for each selector");
             default -> applyKeyword(lower);
         }
     }
@@ -113,15 +119,16 @@ public final class Rules {
             case "reset" ->
                 words("off resetpass resetkeys resetchannels nocommands").forEach(this::apply);
             case "sanitize-payload", "skip-sanitize-payload", "clearselectors" -> {
-                // Files made for Redis have these; there is no RESTORE and no selector for them to act on.
+                // ACL files written for Redis contain these rules. They have no effect, because the adapter supports
+                // neither RESTORE nor selectors.
             }
             default -> throw new IllegalArgumentException("unknown rule (a password begins with > and has no spaces)");
         }
     }
 
-    /** Redis takes an empty password, but that is mostly a variable that was not set. */
+    /** Hashes a password. Unlike Redis, rejects an empty password, which usually comes from an unset variable. */
     private static String hashOf(String password) {
-        require(!password.isEmpty(), "the password is empty: say nopass if that is meant");
+        require(!password.isEmpty(), "the password is empty: use nopass for a user without a password");
         return User.hash(password.getBytes(ISO_8859_1));
     }
 
@@ -143,7 +150,9 @@ public final class Rules {
 
     private void addKeys(String pattern, Access access) {
         boolean all = pattern.equals("*") && access == Access.READ_WRITE;
-        require(all || keys.get("*") != Access.READ_WRITE, "all keys are allowed already: say resetkeys first");
+        require(
+                all || keys.get("*") != Access.READ_WRITE,
+                "all keys are allowed already: add resetkeys before this rule");
         keys.merge(pattern, access, Access::plus);
     }
 
@@ -151,7 +160,7 @@ public final class Rules {
         if (rule.equals("&*")) {
             channels.clear();
         }
-        require(!channels.contains("&*"), "all channels are allowed already: say resetchannels first");
+        require(!channels.contains("&*"), "all channels are allowed already: add resetchannels before this rule");
         channels.add(rule);
     }
 

@@ -16,8 +16,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * What a user's rules come to. Names and patterns are bytes to Redis, so here they are strings with one character for
- * each byte (Latin-1). Of passwords only the SHA-256 is kept. Thread-safe; its answers never change.
+ * A user and the permissions that result from the user's rules. Redis treats names and patterns as bytes, so this class
+ * stores them as Latin-1 strings with one character per byte. Passwords are stored only as SHA-256 hashes. Thread-safe
+ * and effectively immutable.
  */
 public final class User {
 
@@ -33,7 +34,7 @@ public final class User {
     private final List<String> hashes;
     private final List<KeyPattern> keys = new ArrayList<>();
     private final List<String> channels;
-    /** Begins with {@code +@all} or {@code -@all}; the last rule that names a command decides. */
+    /** The command rules, starting with {@code +@all} or {@code -@all}. The last rule that matches a command wins. */
     private final List<String> commands;
 
     private final Map<String, Boolean> decided = new ConcurrentHashMap<>();
@@ -60,27 +61,30 @@ public final class User {
         this.unrestricted = allKeys && commands.stream().allMatch(rule -> rule.startsWith("+"));
     }
 
-    /** What {@code AUTH} is given. */
+    /** Returns the user name that clients pass to {@code AUTH}. */
     public String name() {
         return name;
     }
 
-    /** Whether anybody can authenticate as this user. */
+    /** Returns whether the user is enabled. Clients can authenticate only as an enabled user. */
     public boolean on() {
         return on;
     }
 
-    /** Whether any password will do. */
+    /** Returns whether the user accepts any password. */
     public boolean noPassword() {
         return noPassword;
     }
 
-    /** Whether all commands are allowed on all keys, so that nothing needs to be checked. */
+    /** Returns whether the user may run all commands on all keys, in which case permission checks can be skipped. */
     public boolean unrestricted() {
         return unrestricted;
     }
 
-    /** Compares with all passwords, in a time that does not depend on how much of which one is right. */
+    /**
+     * Returns whether the user is enabled and accepts the password. The comparison takes the same time regardless of
+     * which password matches or how much of it matches.
+     */
     boolean accepts(byte[] password) {
         byte[] given = hash(password).getBytes(ISO_8859_1);
         boolean found = noPassword;
@@ -99,10 +103,11 @@ public final class User {
     }
 
     /**
-     * Whether a command is allowed.
+     * Returns whether the user may run a command.
      *
-     * @param command one that exists, as {@code get} or {@code client|list}: the answer is remembered
-     * @param categories the command's, each with its {@code @}
+     * @param command the full name, such as {@code get} or {@code client|list}; the command must exist, because the
+     *     result is cached by name
+     * @param categories supplies the command's categories, each with a leading {@code @}
      */
     public boolean mayRun(String command, Supplier<Set<String>> categories) {
         Boolean allowed = decided.get(command);
@@ -127,7 +132,9 @@ public final class User {
         return allowed;
     }
 
-    /** As in Redis, one pattern must allow all that is needed. */
+    /**
+     * Returns whether the user may access a key. As in Redis, a single pattern must grant all of the required access.
+     */
     public boolean mayAccess(byte[] key, Access needed) {
         if (allKeys) {
             return true;
@@ -140,33 +147,36 @@ public final class User {
         return false;
     }
 
-    /** As in {@code ACL GETUSER}. */
+    /** Returns the user's flags in the format of {@code ACL GETUSER}. */
     public List<String> flags() {
         String state = on ? "on" : "off";
         return noPassword ? List.of(state, "nopass") : List.of(state);
     }
 
-    /** The SHA-256 of each password, in hexadecimal digits. */
+    /** Returns the hexadecimal SHA-256 hash of each password. */
     public List<String> hashes() {
         return hashes;
     }
 
-    /** As in {@code ACL GETUSER}. */
+    /** Returns the command rules in the format of {@code ACL GETUSER}. */
     public String commandRules() {
         return String.join(" ", commands);
     }
 
-    /** As in {@code ACL GETUSER}. */
+    /** Returns the key rules in the format of {@code ACL GETUSER}. */
     public String keyRules() {
         return allKeys ? "~*" : keys.stream().map(KeyPattern::rule).collect(Collectors.joining(" "));
     }
 
-    /** As in {@code ACL GETUSER}. There are no channels, so these rules decide nothing. */
+    /**
+     * Returns the channel rules in the format of {@code ACL GETUSER}. These rules have no effect, because the adapter
+     * has no channels.
+     */
     public String channelRules() {
         return String.join(" ", channels);
     }
 
-    /** The line of an ACL file that defines this user. */
+    /** Returns the ACL file line that defines this user. */
     public String line() {
         List<String> words = new ArrayList<>(List.of("user", name));
         words.addAll(flags());

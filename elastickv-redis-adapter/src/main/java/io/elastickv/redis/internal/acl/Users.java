@@ -12,29 +12,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The users of one adapter. There is always one named {@code default}: open to all where nothing at all is configured,
- * and otherwise, unlike in Redis, off unless it is defined. Thread-safe.
+ * The users of one adapter. A user named {@code default} always exists. If no password, user or ACL file is configured,
+ * the default user needs no password and may do everything. Otherwise, unlike in Redis, the default user is off unless
+ * it is explicitly defined. Thread-safe.
  */
 public final class Users {
 
-    /** Who a client is that gives no name. */
+    /** The name of the user that a client gets when it does not send a user name. */
     public static final String DEFAULT = "default";
 
     private static final Logger LOG = LoggerFactory.getLogger(Users.class);
     private static final String EVERYTHING = " ~* &* +@all";
-    /** Stands in for an unknown user, so that the time of a refusal does not tell which names exist. */
-    private static final User NOBODY = Rules.parse("nobody", "off #" + "0".repeat(64));
+    /**
+     * A dummy user that is checked in place of an unknown user, so that the response time does not reveal which names
+     * exist.
+     */
+    private static final User DUMMY_USER = Rules.parse("nobody", "off #" + "0".repeat(64));
 
     private final Map<String, User> fixed = new HashMap<>();
     private final @Nullable Path file;
     private volatile Map<String, Account> accounts = Map.of();
 
     /**
-     * Reads the file, if there is one.
+     * Creates the users and reads the ACL file, if one is given.
      *
-     * @param password of a default user that may do everything; {@code defined} has no such user then
-     * @throws IllegalArgumentException if the file is not valid, or no user is on
-     * @throws UncheckedIOException if the file can't be read
+     * @param password the password of an unrestricted default user, or null; if it is set, {@code defined} must not
+     *     contain a default user
+     * @throws IllegalArgumentException if the file is invalid or no user is enabled
+     * @throws UncheckedIOException if the file cannot be read
      */
     public Users(byte @Nullable [] password, Collection<User> defined, @Nullable Path file) {
         this.file = file;
@@ -47,14 +52,17 @@ public final class Users {
         load();
     }
 
-    /** Reads the file again, which blocks. Throws as the constructor does, and has then changed nothing. */
+    /**
+     * Reloads the ACL file, blocking the calling thread. Throws the same exceptions as the constructor, and leaves the
+     * users unchanged if it throws.
+     */
     public synchronized void load() {
         Map<String, User> users = new HashMap<>(fixed);
         if (file != null) {
             users.putAll(AclFile.read(file, fixed.keySet()));
         }
         if (users.values().stream().noneMatch(User::on)) {
-            // After an empty file nobody would be left to load a better one.
+            // Without an enabled user, for example after loading an empty file, no client could load a corrected file.
             throw new IllegalArgumentException(
                     (file == null ? "" : "aclFile = " + file + ": ") + "no user is on, so no client could connect");
         }
@@ -72,38 +80,38 @@ public final class Users {
         });
         accounts = next;
         ended.values().forEach(Account::revoke);
-        Account anybody = anonymous();
-        if (users.size() > 1 && anybody != null && anybody.user().unrestricted()) {
+        Account anonymous = anonymous();
+        if (users.size() > 1 && anonymous != null && anonymous.user().unrestricted()) {
             LOG.warn("The Redis user default may do everything without a password, so the rules of other users"
                     + " protect nothing. Switch it off, or give it a password.");
         }
     }
 
-    /** Where users are loaded from; null for nowhere. */
+    /** Returns the ACL file, or null if none is configured. */
     public @Nullable Path file() {
         return file;
     }
 
-    /** Who a new connection is; null if it has to authenticate. */
+    /** Returns the account that a new connection starts with, or null if new connections must authenticate. */
     public @Nullable Account anonymous() {
         Account account = Objects.requireNonNull(accounts.get(DEFAULT));
         User user = account.user();
         return user.on() && user.noPassword() ? account : null;
     }
 
-    /** Null if there is no such user, it is off, or the password is wrong. */
+    /** Returns the user's account, or null if the user does not exist, the user is off or the password is wrong. */
     public @Nullable Account authenticate(String name, byte[] password) {
         Account account = accounts.get(name);
-        return (account == null ? NOBODY : account.user()).accepts(password) ? account : null;
+        return (account == null ? DUMMY_USER : account.user()).accepts(password) ? account : null;
     }
 
-    /** Null if there is none. */
+    /** Returns the user with the given name, or null if there is none. */
     public @Nullable User named(String name) {
         Account account = accounts.get(name);
         return account == null ? null : account.user();
     }
 
-    /** In the order of their names. */
+    /** Returns all users, sorted by name. */
     public List<User> all() {
         return accounts.values().stream().map(Account::user).toList();
     }

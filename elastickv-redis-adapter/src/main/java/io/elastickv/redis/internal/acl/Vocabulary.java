@@ -11,24 +11,28 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The commands and categories that a rule may name. They are those of Redis, not only those served here: rules written
- * for Redis shall load, while a misspelt {@code -flushal} must not pass for a ban.
+ * The commands and categories that an ACL rule may name. The list covers all Redis commands, including commands that
+ * the adapter does not implement, so that rules written for Redis load unchanged. Other names are rejected, so that a
+ * misspelled rule such as {@code -flushal} does not silently fail to deny a command.
  */
 public final class Vocabulary {
 
-    /** In the order in which Redis lists them. */
+    /** The ACL categories, in the order in which Redis lists them. */
     public static final List<String> CATEGORIES = Rules.words("keyspace read write set sortedset list hash string"
             + " bitmap hyperloglog geo stream pubsub admin fast slow blocking dangerous connection transaction"
             + " scripting");
 
     private Vocabulary() {}
 
-    /** Whether there is such a command, or {@code command|subcommand}, in lower case. */
+    /**
+     * Returns whether Redis has a command with the given lower-case name. A subcommand is written as
+     * {@code command|subcommand}.
+     */
     static boolean isCommand(String name) {
         return Commands.NAMES.contains(name);
     }
 
-    /** Read only when a rule names a command. */
+    /** Holds the command names, which are loaded only when a rule first names a command. */
     private static final class Commands {
         static final Set<String> NAMES = read();
 

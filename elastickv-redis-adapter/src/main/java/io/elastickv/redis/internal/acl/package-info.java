@@ -1,4 +1,6 @@
-/** Users and what they may do, in the terms of Redis' access control lists. Knows nothing of connections. */
+/**
+ * Users and their permissions, modeled on Redis's access control lists. This package does not depend on connections.
+ */
 @NullMarked
 package io.elastickv.redis.internal.acl;
 

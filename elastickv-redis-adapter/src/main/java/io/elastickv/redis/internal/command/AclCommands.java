@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** {@code ACL}: tells of this adapter's users, and loads their file again. */
+/** Implements {@code ACL}, which describes the users of this adapter and reloads their ACL file. */
 final class AclCommands {
 
     private static final String FLAGS = "noscript loading stale";
@@ -61,23 +61,29 @@ final class AclCommands {
                 .group("server")
                 .since("6.0.0")
                 .complexity("Depends on subcommand.")
-                .doc("Tells of this adapter's users.", "");
+                .doc("Inspects and reloads this adapter's users.", "");
         sub(acl, "whoami", 2, FLAGS, "Returns this connection's user.", "")
                 .does(call -> call.reply(
                         bulk(Objects.requireNonNull(call.client().user()).name())));
         sub(acl, "users", 2, ADMIN_FLAGS, "Lists the users' names.", "")
                 .does(call -> call.reply(array(server.users().all().stream().map(User::name))));
-        sub(acl, "list", 2, ADMIN_FLAGS, "Lists the users as an ACL file has them.", "")
+        sub(acl, "list", 2, ADMIN_FLAGS, "Lists the users in ACL file format.", "")
                 .does(call -> call.reply(array(server.users().all().stream().map(User::line))));
         sub(acl, "getuser", 3, ADMIN_FLAGS, "Returns a user's rules.", "username")
                 .does(this::getUser);
         sub(acl, "cat", -2, FLAGS, "Lists the categories, or the commands of one.", "[categoryname]")
                 .does(this::categories);
-        sub(acl, "dryrun", -4, ADMIN_FLAGS, "Tells whether a user may do this.", "username command [arg [arg ...]]")
+        sub(
+                        acl,
+                        "dryrun",
+                        -4,
+                        ADMIN_FLAGS,
+                        "Checks whether a user may run a command.",
+                        "username command [arg [arg ...]]")
                 .since("7.0.0")
                 .does(this::dryRun);
-        sub(acl, "genpass", -2, FLAGS, "Makes a random password.", "[bits]").does(this::generatePassword);
-        sub(acl, "load", 2, ADMIN_FLAGS, "Reads this node's ACL file again.", "")
+        sub(acl, "genpass", -2, FLAGS, "Generates a random password.", "[bits]").does(this::generatePassword);
+        sub(acl, "load", 2, ADMIN_FLAGS, "Reloads this node's ACL file.", "")
                 .alone()
                 .does(this::load);
         sub(acl, "help", 2, "loading stale", "Lists the subcommands.", "")
@@ -166,7 +172,11 @@ final class AclCommands {
         call.reply(server.offLoop(() -> loadFor(sender)));
     }
 
-    /** The sender is not disconnected, so that it gets its reply; a revoked account allows it nothing more. */
+    /**
+     * Reloads the ACL file and disconnects the clients whose accounts were revoked. The client that sent {@code ACL
+     * LOAD} stays connected so that it receives the reply. If its own account was revoked, the account permits no
+     * further commands.
+     */
     private Reply loadFor(ClientState sender) {
         try {
             server.users().load();
@@ -182,7 +192,7 @@ final class AclCommands {
         return Replies.OK;
     }
 
-    /** For subcommands that take one argument or none. */
+    /** Returns whether a subcommand received its single optional argument, and throws if it received more than one. */
     private static boolean hasOption(Call call) {
         if (call.size() > 3) {
             throw new CommandException(

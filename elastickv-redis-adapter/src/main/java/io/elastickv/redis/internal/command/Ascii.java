@@ -2,12 +2,12 @@ package io.elastickv.redis.internal.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-/** Comparing and parsing arguments without making strings of them. */
+/** Compares and parses command arguments without converting them to strings. */
 public final class Ascii {
 
     private Ascii() {}
 
-    /** Whether {@code bytes} is {@code word}, whatever the case; {@code word} is in lower case ASCII. */
+    /** Returns whether {@code bytes} equals {@code word}, ignoring case. {@code word} must be lower-case ASCII. */
     public static boolean equal(byte[] bytes, String word) {
         if (bytes.length != word.length()) {
             return false;
@@ -20,7 +20,7 @@ public final class Ascii {
         return true;
     }
 
-    /** The bytes as Latin-1 text with ASCII letters in lower case. */
+    /** Decodes the bytes as Latin-1 and converts ASCII letters to lower case. */
     public static String lower(byte[] bytes) {
         byte[] copy = new byte[bytes.length];
         for (int i = 0; i < bytes.length; i++) {
@@ -34,10 +34,11 @@ public final class Ascii {
     }
 
     /**
-     * Parses a decimal 64-bit integer as strictly as Redis (string2ll): no plus sign, no leading zeros, no spaces.
+     * Parses a decimal 64-bit integer as strictly as Redis's {@code string2ll}, which rejects a plus sign, leading
+     * zeros and spaces.
      *
-     * @param result receives the value
-     * @return whether it is one
+     * @param result an array whose first element receives the value
+     * @return whether {@code bytes} is a valid integer
      */
     public static boolean parseLong(byte[] bytes, long[] result) {
         int length = bytes.length;
@@ -53,7 +54,7 @@ public final class Ascii {
             result[0] = 0;
             return length == 1;
         }
-        // Summed up as a negative number, whose range is larger by one.
+        // Accumulate a negative number, because Long.MIN_VALUE has no positive counterpart.
         long value = 0;
         for (; at < length; at++) {
             int digit = bytes[at] - '0';
@@ -73,7 +74,7 @@ public final class Ascii {
         return true;
     }
 
-    /** Whether {@code bytes} is a decimal 64-bit integer. */
+    /** Returns whether {@code bytes} is a decimal 64-bit integer. */
     public static boolean isLong(byte[] bytes) {
         return parseLong(bytes, new long[1]);
     }

@@ -11,8 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * One command on its way: what the client sent, and where the reply goes. Handlers run on the connection's event loop
- * and must not block; exactly one of {@code reply} and {@code fail} is called once, from any thread.
+ * A Redis request in flight. A call holds the arguments that the client sent and accepts the reply. Handlers run on the
+ * connection's event loop and must not block. A handler completes the call exactly once, from any thread, with
+ * {@code reply} or {@code fail}.
  */
 public abstract class Call {
 
@@ -20,34 +21,38 @@ public abstract class Call {
 
     private byte[][] arguments;
 
-    /** The arguments, the command's name first; they pass to the call and must not be changed afterwards. */
+    /**
+     * Creates a call whose first argument is the command name. The call takes ownership of the arrays, so the caller
+     * must not modify them afterwards.
+     */
     protected Call(byte[][] arguments) {
         this.arguments = arguments;
     }
 
-    /** Lets go of the arguments of a call that has ended: its reply may wait for long. */
+    /** Releases the arguments of a completed call, because its reply may wait a long time to be written. */
     protected final void forget() {
         arguments = NOTHING;
     }
 
-    /** The client that sent it. */
+    /** Returns the client that sent the request. */
     public abstract ClientState client();
 
     /**
-     * The store that the command works on, with the adapter's limit on the time of an operation. In a transaction it is
-     * the transaction's view of the store: so handlers ask here, and nowhere else.
+     * Returns the store that the command operates on, configured with the adapter's operation timeout. Inside a
+     * transaction, the result is the transaction's view of the store. Handlers must therefore always obtain the store
+     * from this method.
      */
     public abstract AsyncKeyValueStore store();
 
-    /** Ends the call. */
+    /** Completes the call with the given reply. */
     public abstract void reply(Reply reply);
 
-    /** Ends the call with the error reply that stands for {@code failure}. */
+    /** Completes the call with the error reply that corresponds to {@code failure}. */
     public final void fail(Throwable failure) {
         reply(Failures.replyTo(failure));
     }
 
-    /** Ends the call when {@code future} completes. */
+    /** Completes the call when {@code future} completes, converting the future's value with {@code toReply}. */
     public final <T> void reply(CompletableFuture<T> future, Function<? super T, Reply> toReply) {
         Futures.whenDone(future, (value, failure) -> {
             if (failure != null) {
@@ -65,59 +70,59 @@ public abstract class Call {
         });
     }
 
-    /** Ends the call when {@code future} completes. */
+    /** Completes the call with the result of {@code future}. */
     public final void reply(CompletableFuture<Reply> future) {
         reply(future, Function.identity());
     }
 
-    /** The number of arguments, the command's name included. */
+    /** Returns the number of arguments, including the command name. */
     public final int size() {
         return arguments.length;
     }
 
-    /** All arguments, the command's name first; not to be changed. */
+    /** Returns all arguments, starting with the command name. The caller must not modify the arrays. */
     public final byte[][] arguments() {
         return arguments;
     }
 
-    /** An argument; not to be changed. */
+    /** Returns the bytes of an argument. The caller must not modify the array. */
     public final byte[] raw(int index) {
         return arguments[index];
     }
 
-    /** An argument as a key or a value. */
+    /** Returns an argument as a key or value, without copying. */
     public final Bytes bytes(int index) {
         return UnsafeBytes.wrap(arguments[index]);
     }
 
-    /** An argument as text. */
+    /** Returns an argument decoded as UTF-8. */
     public final String text(int index) {
         return new String(arguments[index], UTF_8);
     }
 
-    /** An argument with one character for each byte, as the names of users are kept. */
+    /** Returns an argument decoded with one character per byte, which is the form in which user names are stored. */
     final String latin1(int index) {
         return new String(arguments[index], ISO_8859_1);
     }
 
-    /** Whether an argument is this word; {@code word} is in lower case ASCII. */
+    /** Returns whether an argument equals {@code word}, ignoring case. {@code word} must be lower-case ASCII. */
     public final boolean is(int index, String word) {
         return Ascii.equal(arguments[index], word);
     }
 
     /**
-     * An argument as a 64-bit integer.
+     * Parses an argument as a 64-bit integer.
      *
-     * @throws CommandException if it is none
+     * @throws CommandException if the argument is not a 64-bit integer
      */
     public final long integer(int index) {
         return integer(index, "ERR value is not an integer or out of range");
     }
 
     /**
-     * An argument as a 32-bit integer.
+     * Parses an argument as a 32-bit integer.
      *
-     * @throws CommandException if it is none
+     * @throws CommandException if the argument is not a 32-bit integer
      */
     public final int int32(int index) {
         long value = integer(index);
@@ -129,9 +134,9 @@ public abstract class Call {
     }
 
     /**
-     * An argument that says how long to wait at most.
+     * Parses an argument as a timeout in milliseconds.
      *
-     * @throws CommandException if it is no integer, or negative
+     * @throws CommandException if the argument is negative or not an integer
      */
     public final long timeoutMillis(int index) {
         long value = integer(index, "ERR timeout is not an integer or out of range");
@@ -141,7 +146,9 @@ public abstract class Call {
         return value;
     }
 
-    /** An argument as a 64-bit integer; {@code error} is the reply if it is none. */
+    /**
+     * Parses an argument as a 64-bit integer. If the argument is invalid, the call fails with the reply {@code error}.
+     */
     public final long integer(int index, String error) {
         long[] value = new long[1];
         if (!Ascii.parseLong(arguments[index], value)) {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 
-/** {@code CLIENT}: the connections of this adapter. */
+/** Implements {@code CLIENT}, which inspects and manages the connections of this adapter. */
 final class ClientCommands {
 
     private static final String FLAGS = "noscript loading stale";
@@ -28,7 +28,7 @@ final class ClientCommands {
                 .since("2.4.0")
                 .complexity("Depends on subcommand.")
                 .doc("Shows and manages this adapter's connections.", "");
-        sub(client, "id", 2, FLAGS, "5.0.0", "Returns this connection's number.", "")
+        sub(client, "id", 2, FLAGS, "5.0.0", "Returns this connection's ID.", "")
                 .does(call -> call.reply(Reply.integer(call.client().id())));
         sub(client, "info", 2, FLAGS, "6.2.0", "Describes this connection.", "")
                 .tips("nondeterministic_output")
@@ -50,7 +50,7 @@ final class ClientCommands {
                         -3,
                         ADMIN_FLAGS,
                         "2.4.0",
-                        "Ends connections.",
+                        "Closes connections.",
                         "(ip:port|([ID client-id] [TYPE (NORMAL|MASTER|SLAVE|REPLICA|PUBSUB)] [USER username]"
                                 + " [ADDR ip:port] [LADDR ip:port] [SKIPME (YES|NO)]))")
                 .complexity("O(N) where N is the number of client connections")
@@ -72,18 +72,25 @@ final class ClientCommands {
                         4,
                         FLAGS,
                         "7.2.0",
-                        "Tells the client library's name or version.",
+                        "Sets the client library's name or version.",
                         "(LIB-NAME libname|LIB-VER libver)")
                 .does(ClientCommands::setInfo);
-        sub(client, "no-evict", 3, ADMIN_FLAGS, "7.0.0", "Accepted: no client is ever evicted for memory.", "(ON|OFF)")
+        sub(
+                        client,
+                        "no-evict",
+                        3,
+                        ADMIN_FLAGS,
+                        "7.0.0",
+                        "Has no effect: clients are never evicted for memory.",
+                        "(ON|OFF)")
                 .does(call -> onOff(call, 'e'));
-        sub(client, "no-touch", 3, FLAGS, "7.2.0", "Accepted: accesses are not recorded.", "(ON|OFF)")
+        sub(client, "no-touch", 3, FLAGS, "7.2.0", "Has no effect: accesses are not recorded.", "(ON|OFF)")
                 .does(call -> onOff(call, 'T'));
         sub(client, "reply", 3, FLAGS, "3.2.0", "Switches replies on or off.", "(ON|OFF|SKIP)")
                 .inTransactions(false)
                 .does(ClientCommands::replies);
-        defineWhatNeverHappens(client);
-        sub(client, "pause", -3, ADMIN_FLAGS, "3.0.0", "Holds up all clients of this node.", "timeout [WRITE|ALL]")
+        defineTrackingAndBlocking(client);
+        sub(client, "pause", -3, ADMIN_FLAGS, "3.0.0", "Pauses all clients of this node.", "timeout [WRITE|ALL]")
                 .does(this::pause);
         sub(client, "unpause", 2, ADMIN_FLAGS, "6.2.0", "Ends the pause of this node's clients.", "")
                 .does(call -> {
@@ -94,15 +101,25 @@ final class ClientCommands {
                 .does(call -> call.reply(Help.reply("CLIENT", HELP)));
     }
 
-    /** Nothing is tracked, no client is ever blocked. */
-    private static void defineWhatNeverHappens(CommandSpec client) {
-        sub(client, "getredir", 2, FLAGS, "6.0.0", "Always -1: nothing is tracked.", "")
+    /**
+     * Defines the subcommands for key tracking and blocked clients. The adapter supports neither feature, so the
+     * replies are constant.
+     */
+    private static void defineTrackingAndBlocking(CommandSpec client) {
+        sub(client, "getredir", 2, FLAGS, "6.0.0", "Always returns -1: key tracking is not supported.", "")
                 .does(call -> call.reply(Reply.integer(-1)));
-        sub(client, "trackinginfo", 2, FLAGS, "6.2.0", "Tells that nothing is tracked.", "")
+        sub(client, "trackinginfo", 2, FLAGS, "6.2.0", "Reports that key tracking is off.", "")
                 .does(call -> call.reply(NOTHING_TRACKED));
-        sub(client, "tracking", -3, FLAGS, "6.0.0", "Can only be switched off, which it is.", "(ON|OFF)")
+        sub(client, "tracking", -3, FLAGS, "6.0.0", "Accepts only OFF: key tracking is not supported.", "(ON|OFF)")
                 .does(ClientCommands::tracking);
-        sub(client, "unblock", -3, ADMIN_FLAGS, "5.0.0", "Always 0: no client is blocked.", "client-id [TIMEOUT|ERROR]")
+        sub(
+                        client,
+                        "unblock",
+                        -3,
+                        ADMIN_FLAGS,
+                        "5.0.0",
+                        "Always returns 0: clients never block.",
+                        "client-id [TIMEOUT|ERROR]")
                 .does(ClientCommands::unblock);
     }
 
@@ -183,13 +200,13 @@ final class ClientCommands {
             "    * LIB-NAME: the client lib name.",
             "    * LIB-VER: the client lib version.",
             "GETREDIR",
-            "    Always -1: nothing is tracked.",
+            "    Always returns -1: key tracking is not supported.",
             "TRACKING (ON|OFF)",
-            "    Can only be switched off, which it is.",
+            "    Accepts only OFF: key tracking is not supported.",
             "TRACKINGINFO",
-            "    Tells that nothing is tracked.",
+            "    Reports that key tracking is off.",
             "UNBLOCK <clientid> [TIMEOUT|ERROR]",
-            "    Always 0: no client is blocked.",
+            "    Always returns 0: clients never block.",
             "PAUSE <timeout> [WRITE|ALL]",
             "    Suspend all, or just write, clients of this node for <timeout> milliseconds.",
             "UNPAUSE",
@@ -199,7 +216,9 @@ final class ClientCommands {
             "NO-TOUCH (ON|OFF)",
             "    Will not touch LRU/LFU stats when this mode is on.");
 
-    /** Names must be printable and without spaces, so that the lines of CLIENT LIST can be taken apart. */
+    /**
+     * Checks that a name is printable and has no spaces, so that clients can parse the lines of {@code CLIENT LIST}.
+     */
     static void checkName(Call call, int index, String what) {
         for (byte b : call.raw(index)) {
             if (b < '!' || b > '~') {
@@ -266,7 +285,10 @@ final class ClientCommands {
         call.reply(Reply.verbatim(lines.toString()));
     }
 
-    /** Whether the type of clients named is that of all clients here; Redis' other types have none. */
+    /**
+     * Returns whether an argument names the client type {@code normal}. Every client of the adapter has this type, so
+     * the other Redis client types match no client.
+     */
     private static boolean isNormal(Call call, int index) {
         return switch (call.text(index).toLowerCase(Locale.ROOT)) {
             case "normal" -> true;

@@ -5,76 +5,79 @@ import io.elastickv.redis.internal.acl.User;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the server knows of a connected client. Changed on the connection's event loop only; read from any thread by
- * {@code CLIENT LIST}.
+ * The server-side state of a connected client. Only the connection's event loop modifies the state, but {@code CLIENT
+ * LIST} reads it from any thread.
  */
 public interface ClientState {
 
-    /** Which replies are sent. */
+    /** The modes of {@code CLIENT REPLY}, which select the replies that are sent. */
     enum ReplyMode {
-        /** All. */
+        /** Sends all replies. */
         ON,
-        /** None. */
+        /** Sends no replies. */
         OFF,
-        /** All but that of the next command. */
+        /** Suppresses the reply to the next command only. */
         SKIP_NEXT
     }
 
-    /** A number that no other client of this adapter ever had. */
+    /** Returns the client's ID, which this adapter never reuses. */
     long id();
 
-    /** The name that the client gave itself; empty for none. */
+    /** Returns the name that the client chose, or an empty string if the client has no name. */
     String name();
 
-    /** See {@link #name()}. */
+    /** Sets the client's name. */
     void name(String value);
 
-    /** The name and version of the client's library; empty if it did not say. */
+    /**
+     * Returns the version of the client's library if {@code version} is true, and otherwise the library's name. The
+     * result is empty if the client has not reported it.
+     */
     String library(boolean version);
 
-    /** See {@link #library}. */
+    /** Sets the version of the client's library if {@code version} is true, and otherwise the library's name. */
     void library(boolean version, String value);
 
-    /** Whether the client chose version 3 of the protocol. */
+    /** Returns whether the client selected protocol version 3 (RESP3). */
     boolean resp3();
 
-    /** See {@link #resp3()}. */
+    /** Selects RESP3 if {@code value} is true, and otherwise RESP2. */
     void resp3(boolean value);
 
-    /** Who the client is, with the rules now in force; null until it has authenticated. */
+    /** Returns the client's user with its current rules, or null if the client has not authenticated. */
     @Nullable
     User user();
 
-    /** See {@link #user()}. */
+    /** Sets the account that the client authenticated with. Null marks the client as unauthenticated. */
     void account(@Nullable Account value);
 
-    /** What the client prepares for {@code EXEC}. */
+    /** Returns the client's transaction state: the watched keys and the commands queued for {@code EXEC}. */
     Multi multi();
 
-    /** Which replies are sent from now on. */
+    /** Sets the reply mode for subsequent commands. */
     void replies(ReplyMode value);
 
-    /** Sets or clears a letter of the flags that {@code CLIENT LIST} shows. */
+    /** Sets or clears one of the flag letters that {@code CLIENT LIST} shows. */
     void flag(char letter, boolean on);
 
-    /** The client's address, {@code host:port}. */
+    /** Returns the client's address as {@code host:port}. */
     String remoteAddress();
 
-    /** The adapter's end of the connection, {@code host:port}. */
+    /** Returns the adapter's end of the connection as {@code host:port}. */
     String localAddress();
 
-    /** Host and port that the client reached this adapter at; the port is 0 if unknown. */
+    /** Returns the local address that the client connected to, or null if it is not an IP socket address. */
     java.net.@Nullable InetSocketAddress localSocketAddress();
 
-    /** Back to the state of a new connection. */
+    /** Restores the state of a new connection. */
     void reset();
 
-    /** Ends the connection after the replies to the commands read so far. */
+    /** Closes the connection after sending the replies to the commands read so far. */
     void closeAfterReplies();
 
-    /** Ends the connection now; may be called from any thread. */
+    /** Closes the connection immediately. May be called from any thread. */
     void kill();
 
-    /** The line of {@code CLIENT LIST}, without line break. */
+    /** Returns this client's line in {@code CLIENT LIST}, without a line break. */
     String describe();
 }

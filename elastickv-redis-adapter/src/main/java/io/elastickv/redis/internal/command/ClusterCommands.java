@@ -10,14 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What clients that know Redis Cluster ask. */
+/** Implements {@code CLUSTER}, which cluster-aware Redis clients use to discover nodes and slots. */
 final class ClusterCommands {
 
     private static final int BUS_PORT_DISTANCE = 10_000;
 
     /**
-     * The one client that refuses to read where a master has no replicas and it was told to read from them. It tells
-     * nodes by their ids, so it can have them twice; others take an address for a node.
+     * The library name of Lettuce, the only client that fails when it is configured to read from replicas and a master
+     * has none. Lettuce identifies nodes by ID, so {@code CLUSTER NODES} can list a node again as a replica under a
+     * second ID. Other clients identify nodes by address and must not receive these duplicates.
      */
     private static final String LETTUCE = "lettuce";
 
@@ -31,52 +32,57 @@ final class ClusterCommands {
         CommandSpec cluster = table.add("cluster", -2)
                 .group("cluster")
                 .since("3.0.0")
-                .doc("Tells cluster-aware clients where slots are.", "");
-        sub(cluster, "info", 2, "Tells whether all slots are served.", "")
+                .doc("Describes the cluster's nodes and slots.", "");
+        sub(cluster, "info", 2, "Reports whether all slots are served.", "")
                 .tips("nondeterministic_output")
                 .does(call -> call.reply(Reply.verbatim(info())));
-        sub(cluster, "slots", 2, "Tells which nodes have which slots.", "")
+        sub(cluster, "slots", 2, "Returns the mapping of slots to nodes.", "")
                 .tips("nondeterministic_output")
                 .does(call -> call.reply(slots()));
-        sub(cluster, "shards", 2, "Tells the slots and nodes of each shard.", "")
+        sub(cluster, "shards", 2, "Returns the slots and nodes of each shard.", "")
                 .since("7.0.0")
                 .tips("nondeterministic_output")
                 .does(call -> call.reply(shards()));
-        sub(cluster, "nodes", 2, "Tells all nodes and the slots that each leads.", "")
+        sub(cluster, "nodes", 2, "Lists all nodes and the slots that each node leads.", "")
                 .tips("nondeterministic_output")
                 .does(call -> call.reply(Reply.verbatim(nodes(call.client()))));
         sub(cluster, "myid", 2, "Returns this node's id.", "")
                 .does(call -> call.reply(Reply.bulk(topology().self().id())));
-        sub(cluster, "myshardid", 2, "Returns the id of this node and its replicas.", "")
+        sub(cluster, "myshardid", 2, "Returns the shard ID shared by this node and its replicas.", "")
                 .since("7.2.0")
                 .tips("nondeterministic_output")
                 .does(call -> call.reply(Reply.bulk(shardOf(topology().self()))));
         sub(cluster, "keyslot", 3, "Computes a key's slot.", "key")
                 .does(call -> call.reply(Reply.integer(KeySlot.of(call.raw(2)))));
-        sub(cluster, "countkeysinslot", 3, "Counts the keys of a slot, on whatever node.", "slot")
+        sub(cluster, "countkeysinslot", 3, "Counts the keys of a slot, even if another node stores them.", "slot")
                 .alone()
                 .does(this::countKeysInSlot);
-        sub(cluster, "getkeysinslot", 4, "Returns keys of a slot, on whatever node.", "slot count")
+        sub(cluster, "getkeysinslot", 4, "Returns keys of a slot, even if another node stores them.", "slot count")
                 .tips("nondeterministic_output")
                 .alone()
                 .does(this::getKeysInSlot);
-        sub(cluster, "links", 2, "Always empty: the nodes' links are not Redis'.", "")
+        sub(cluster, "links", 2, "Always returns an empty list: there is no Redis cluster bus.", "")
                 .since("7.0.0")
                 .tips("nondeterministic_output")
                 .does(call -> call.reply(Replies.EMPTY_ARRAY));
-        sub(cluster, "count-failure-reports", 3, "Always 0: nodes do not vote on each other's failure.", "node-id")
+        sub(
+                        cluster,
+                        "count-failure-reports",
+                        3,
+                        "Always returns 0: nodes do not vote on each other's failure.",
+                        "node-id")
                 .flags("admin stale")
                 .tips("nondeterministic_output")
                 .does(call -> {
                     node(call);
                     call.reply(Replies.ZERO);
                 });
-        sub(cluster, "replicas", 3, "Tells the nodes that lead nothing and follow this one.", "node-id")
+        sub(cluster, "replicas", 3, "Lists the nodes that follow the given node and lead no shard.", "node-id")
                 .since("5.0.0")
                 .flags("admin stale")
                 .tips("nondeterministic_output")
                 .does(this::replicas);
-        sub(cluster, "slaves", 3, "Tells the nodes that lead nothing and follow this one.", "node-id")
+        sub(cluster, "slaves", 3, "Lists the nodes that follow the given node and lead no shard.", "node-id")
                 .flags("admin stale")
                 .tips("nondeterministic_output")
                 .does(this::replicas);
@@ -96,7 +102,7 @@ final class ClusterCommands {
             "COUNTKEYSINSLOT <slot>",
             "    Return the number of keys in <slot>.",
             "GETKEYSINSLOT <slot> <count>",
-            "    Return key names stored in a slot, on whatever node.",
+            "    Return key names stored in a slot, even if another node stores them.",
             "INFO",
             "    Return information about the cluster.",
             "KEYSLOT <key>",
@@ -245,7 +251,10 @@ final class ClusterCommands {
         return line.toString();
     }
 
-    /** Nodes that follow the same master are one shard; as an id, that of a node once more hashed. */
+    /**
+     * Returns the Redis shard ID of a node. A master and its replicas form one Redis shard, whose ID is a hash of the
+     * master's node ID.
+     */
     private static String shardOf(Topology.Node node) {
         return Topology.id("shard of " + node.master().orElse(node.id()));
     }

@@ -10,7 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** {@code COMMAND}: the table, told to clients. */
+/** Implements {@code COMMAND}, which describes the command table to clients. */
 final class CommandCommands {
 
     private final CommandTable table;
@@ -29,7 +29,7 @@ final class CommandCommands {
                 .complexity("O(N) where N is the total number of Redis commands")
                 .doc("Describes commands.", "")
                 .does(call -> call.reply(infos(table.commands())));
-        sub(command, "count", 2, "2.8.13", "Tells how many commands there are.", "")
+        sub(command, "count", 2, "2.8.13", "Returns the number of commands.", "")
                 .does(call -> call.reply(Reply.integer(table.commands().size())));
         sub(command, "info", -2, "2.8.13", "Describes commands for clients.", "[command-name [command-name ...]]")
                 .tips("nondeterministic_output_order")
@@ -46,14 +46,14 @@ final class CommandCommands {
                         "[FILTERBY (MODULE module-name|ACLCAT category|PATTERN pattern)]")
                 .tips("nondeterministic_output_order")
                 .does(this::list);
-        sub(command, "getkeys", -4, "2.8.13", "Tells which arguments are keys.", "command [arg [arg ...]]")
+        sub(command, "getkeys", -4, "2.8.13", "Extracts the keys from a command.", "command [arg [arg ...]]")
                 .does(call -> keys(call, false));
         sub(
                         command,
                         "getkeysandflags",
                         -4,
                         "7.0.0",
-                        "Tells which arguments are keys and what is done to them.",
+                        "Extracts the keys and their access flags from a command.",
                         "command [arg [arg ...]]")
                 .does(call -> keys(call, true));
         sub(command, "help", 2, "5.0.0", "Lists the subcommands.", "")
@@ -89,7 +89,7 @@ final class CommandCommands {
             "GETKEYSANDFLAGS <full-command>",
             "    Return the keys and the access flags from a full Redis command.");
 
-    /** The command of a name as in {@code client|list}; null if there is none. */
+    /** Returns the command with the given full name, such as {@code client|list}, or null if there is none. */
     private @org.jspecify.annotations.Nullable CommandSpec named(byte[] name) {
         String[] parts = Ascii.lower(name).split("\\|", -1);
         CommandSpec spec = table.byName(parts[0]);

@@ -7,12 +7,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** How {@code COMMAND INFO} and {@code COMMAND DOCS} describe a command. */
+/** Builds the command descriptions that {@code COMMAND INFO} and {@code COMMAND DOCS} return. */
 final class CommandDescriptions {
 
     private CommandDescriptions() {}
 
-    /** The categories, with those that follow from the flags. */
+    /** Returns a command's ACL categories, including the categories that its flags imply. */
     static Set<String> categories(CommandSpec spec) {
         Set<String> named = new LinkedHashSet<>(spec.categories());
         if (spec.flags().contains("admin")) {

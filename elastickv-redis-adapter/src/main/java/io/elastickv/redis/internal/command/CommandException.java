@@ -1,11 +1,11 @@
 package io.elastickv.redis.internal.command;
 
-/** Ends a command with an error reply; the message is the whole line, code included. */
+/** Fails a command with an error reply. The message is the complete error line, including the error code. */
 public final class CommandException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** With the line to send. */
+    /** Creates an exception that sends {@code line} to the client. */
     public CommandException(String line) {
         super(line, null, false, false);
     }

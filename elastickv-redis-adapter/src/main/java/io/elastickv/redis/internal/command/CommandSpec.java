@@ -15,41 +15,46 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of a command, and who carries it out: the one source for the checks before a command runs, its keys and
- * the answers of {@code COMMAND}. Filled in while the table is made, not changed afterwards but for the statistics.
+ * The metadata and the handler of a command. Argument validation, key extraction and the replies of {@code COMMAND} all
+ * use this definition. A specification is filled in while the command table is built. Afterwards, only its statistics
+ * change.
  */
 public final class CommandSpec {
 
-    /** When a command may run beside others of its connection. */
+    /** Determines when a command may start, relative to the other commands of its connection. */
     public enum Order {
-        /** At once, when it is read: it concerns the connection only. */
+        /** The command runs as soon as it is read, because it affects only the connection. */
         IMMEDIATE,
-        /** When the commands before it that have a key in common have ended. */
+        /** The command starts after all earlier commands that share a key with it have completed. */
         BY_KEY,
-        /** When all commands before it have ended; those after it wait. */
+        /** The command starts after all earlier commands have completed, and later commands wait for it. */
         ALONE
     }
 
-    /** Carries out several calls at once, in their order. */
+    /** Executes several calls as one operation, with the same result as executing them in order. */
     @FunctionalInterface
     public interface GroupHandler {
 
-        /** Begins the calls; as {@link Handler#handle}. */
+        /** Starts the calls. The contract of {@link Handler#handle} applies. */
         void handle(List<? extends Call> calls);
     }
 
     /**
-     * Where keys stand.
+     * Describes the positions of keys among a command's arguments.
      *
      * @param first the index of the first key
-     * @param last the index of the last key relative to the first; negative counts from the end of the arguments
-     * @param step the distance from key to key
-     * @param flags what is done to the keys, as Redis names it
-     * @param notes a remark; empty for none
+     * @param last the index of the last key relative to the first; a negative value counts from the end of the
+     *     arguments
+     * @param step the distance between consecutive keys
+     * @param flags the Redis key flags, which describe how the command uses the keys
+     * @param notes a remark for {@code COMMAND INFO}, or an empty string
      */
     record Keys(int first, int last, int step, String flags, String notes) {
 
-        /** {@code SET} reads its key only with {@code GET}: its flags depend on the arguments. */
+        /**
+         * Returns the key flags for the given arguments. The flags vary for {@code SET}, which reads its key only with
+         * the {@code GET} option.
+         */
         String flagsFor(byte[][] arguments) {
             if (!flags.contains("variable_flags")) {
                 return flags;
@@ -97,37 +102,40 @@ public final class CommandSpec {
         this.parent = parent;
     }
 
-    /** The name in lower case, without that of the container. */
+    /** Returns the lower-case name. The name of a subcommand does not include its parent command. */
     public String name() {
         return name;
     }
 
-    /** The name with that of its container, as in {@code client|list}. */
+    /** Returns the name including the parent command, such as {@code client|list}. */
     public String fullName() {
         return parent == null ? name : parent.name + "|" + name;
     }
 
-    /** What has come of it so far. */
+    /** Returns the usage statistics of this command. */
     public CommandStatistics statistics() {
         return statistics;
     }
 
-    /** The number of arguments with the name; negative for at least so many. */
+    /**
+     * Returns the number of arguments, including the command name. A negative value {@code -n} means at least {@code n}
+     * arguments.
+     */
     public int arity() {
         return arity;
     }
 
-    /** Whether so many arguments may be given. */
+    /** Returns whether the command accepts the given number of arguments. */
     public boolean accepts(int argumentCount) {
         return arity >= 0 ? argumentCount == arity : argumentCount >= -arity;
     }
 
-    /** The subcommands in the order given. */
+    /** Returns the subcommands in the order in which they were defined. */
     public Collection<CommandSpec> subcommands() {
         return subcommands.values();
     }
 
-    /** Whether the command is only a name above its subcommands. */
+    /** Returns whether the command has subcommands. */
     public boolean isContainer() {
         return !subcommands.isEmpty();
     }
@@ -137,55 +145,59 @@ public final class CommandSpec {
         return subcommands.get(lowerName);
     }
 
-    /** When it may run. */
+    /** Returns the rule that determines when the command may start. */
     public Order order() {
         return order;
     }
 
     /**
-     * Whether the call may be carried out together with others of this command and the same key that follow one
-     * another: as if all took place at one moment, in their order.
+     * Returns whether the call may be merged with adjacent calls of the same command on the same key. Merged calls take
+     * effect atomically and in order.
      */
     public boolean mergeable(Call call) {
         return mergeable != null && mergeable.test(call);
     }
 
-    /** Carries out mergeable calls with the same key. */
+    /** Executes mergeable calls that have the same key. */
     public void handleAll(List<? extends Call> calls) {
         Objects.requireNonNull(groupHandler).handle(calls);
     }
 
-    /** Whether it may be used before the password was given. */
+    /** Returns whether a client may use the command before authenticating. */
     public boolean withoutPassword() {
         return flags.contains("no_auth");
     }
 
-    /** Whether it may change keys. */
+    /** Returns whether the command may modify keys. */
     boolean writes() {
         return flags.contains("write");
     }
 
-    /** Whether it, or the transaction that it carries out, changes anything. */
+    /** Returns whether the command may modify keys, either directly or by executing a transaction. */
     public boolean mayWrite() {
         return writes() || name.equals("exec");
     }
 
-    /** Whether a pause of all commands holds it up: that which ends the pause would else never come. */
+    /**
+     * Returns whether {@code CLIENT PAUSE ALL} delays this command. {@code CLIENT UNPAUSE} is exempt, because it could
+     * otherwise never end the pause.
+     */
     public boolean pauses() {
         return !fullName().equals("client|unpause");
     }
 
     /**
-     * Whether it may be part of a transaction: it needs nothing but its keys and does not change how replies are sent.
+     * Returns whether the command is allowed in a transaction. An allowed command accesses only its own keys and does
+     * not change how replies are sent.
      */
     boolean inTransactions() {
         return inTransactions;
     }
 
     /**
-     * Who carries out a call that arrives now, on the connection's event loop.
+     * Returns the handler for a call that has just arrived. Must be called on the connection's event loop.
      *
-     * @throws CommandException if the connection is not in a state for it
+     * @throws CommandException if the state of the connection does not allow the command
      */
     public Handler handler(Call call) {
         if (arrival != null) {
@@ -195,9 +207,10 @@ public final class CommandSpec {
     }
 
     /**
-     * The keys of a call.
+     * Returns the keys of a call.
      *
-     * @throws CommandException if the store can't have such a key, or they are in several slots and must not be
+     * @throws CommandException if a key is empty or too long, or if the command requires a single slot and the keys
+     *     belong to different slots
      */
     public Bytes[] keysOf(Call call) {
         int single = singleKeyIndex();
@@ -239,7 +252,7 @@ public final class CommandSpec {
         return Arrays.copyOf(indexes, count);
     }
 
-    /** The index of the only key that it ever has; 0 if it may have none or several. */
+    /** Returns the argument index of the key if the command always has exactly one key, and otherwise 0. */
     private int singleKeyIndex() {
         return keys.size() == 1 && keys.get(0).last() == 0 ? keys.get(0).first() : 0;
     }
@@ -280,7 +293,7 @@ public final class CommandSpec {
         return syntax;
     }
 
-    // The rest fills the table.
+    // The remaining methods define the command while the command table is built.
 
     CommandSpec sub(String subName, int subArity) {
         CommandSpec sub = new CommandSpec(subName, subArity, this);
@@ -364,8 +377,8 @@ public final class CommandSpec {
     }
 
     /**
-     * For a command that depends on what its connection has sent before: {@code value} is called when it arrives, the
-     * handler that it gives when the commands before it on the same keys have ended.
+     * Defines a command whose behavior depends on earlier commands of its connection. {@code value} is called when the
+     * command arrives. The handler that it returns runs after the earlier commands on the same keys have completed.
      */
     CommandSpec onArrival(Function<Call, Handler> value) {
         arrival = value;

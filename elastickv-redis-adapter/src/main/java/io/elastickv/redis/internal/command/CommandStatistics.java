@@ -3,7 +3,7 @@ package io.elastickv.redis.internal.command;
 import java.util.Locale;
 import java.util.concurrent.atomic.LongAdder;
 
-/** How often a command was sent and what came of it, for {@code INFO commandstats}. Thread-safe. */
+/** Counts the calls of one command and their outcomes for {@code INFO commandstats}. Thread-safe. */
 public final class CommandStatistics {
 
     private final LongAdder calls = new LongAdder();
@@ -11,7 +11,7 @@ public final class CommandStatistics {
     private final LongAdder rejected = new LongAdder();
     private final LongAdder failed = new LongAdder();
 
-    /** The command was carried out; {@code failure} if its reply is an error. */
+    /** Records an execution of the command. {@code failure} is true if the reply was an error. */
     public void ended(boolean failure) {
         calls.increment();
         if (failure) {
@@ -19,12 +19,12 @@ public final class CommandStatistics {
         }
     }
 
-    /** It took so long, what it waited for included. */
+    /** Records the duration of an execution, including the time spent waiting. */
     public void took(long nanoseconds) {
         nanos.add(nanoseconds);
     }
 
-    /** The command was refused when it arrived. */
+    /** Records that the command was rejected on arrival, before it was executed. */
     public void refused() {
         rejected.increment();
     }
@@ -36,7 +36,7 @@ public final class CommandStatistics {
         failed.reset();
     }
 
-    /** The figures as Redis writes them; empty if there is nothing to tell. */
+    /** Returns the statistics in Redis's format, or an empty string if no call has been recorded. */
     String describe() {
         long count = calls.sum();
         if (count == 0 && rejected.sum() == 0) {

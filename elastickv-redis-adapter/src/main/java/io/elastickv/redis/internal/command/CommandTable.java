@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** All commands by name. Filled once, then safe to read from any thread. */
+/** Maps command names to their specifications. The table is filled once and can then be read from any thread. */
 public final class CommandTable {
 
     private static final int QUOTED_BYTES = 128;
@@ -17,7 +17,7 @@ public final class CommandTable {
     private final Map<String, CommandSpec> commands = new LinkedHashMap<>();
     private final Map<String, String> refused = new HashMap<>();
 
-    /** Adds a command; the rest of it is told to the result. */
+    /** Adds a command and returns its specification, which the caller fills in. */
     CommandSpec add(String name, int arity) {
         CommandSpec spec = new CommandSpec(name, arity, null);
         if (commands.put(name, spec) != null) {
@@ -26,14 +26,17 @@ public final class CommandTable {
         return spec;
     }
 
-    /** Lets clients know why there are no such commands; {@code names} are as in {@link CommandSpec#fullName()}. */
+    /**
+     * Registers an error reply that explains why the named commands are unsupported. The names have the format of
+     * {@link CommandSpec#fullName()}.
+     */
     void refuse(String error, String... names) {
         for (String name : names) {
             refused.put(name, error);
         }
     }
 
-    /** Forgets how often commands were sent. */
+    /** Resets the statistics of all commands. */
     void resetStatistics() {
         for (CommandSpec spec : commands.values()) {
             spec.statistics().reset();
@@ -41,7 +44,7 @@ public final class CommandTable {
         }
     }
 
-    /** All commands in the order defined. */
+    /** Returns all commands in the order in which they were defined. */
     public Collection<CommandSpec> commands() {
         return commands.values();
     }
@@ -51,7 +54,7 @@ public final class CommandTable {
         return commands.get(lowerName);
     }
 
-    /** The command, or subcommand, that a client means; null if there is none. */
+    /** Returns the command or subcommand that a request names, or null if there is none. */
     public @Nullable CommandSpec find(byte[][] arguments) {
         CommandSpec spec = commands.get(Ascii.lower(arguments[0]));
         if (spec != null && spec.isContainer() && arguments.length > 1) {
@@ -61,9 +64,10 @@ public final class CommandTable {
     }
 
     /**
-     * The command that a client means, after the checks that Redis makes before all others.
+     * Returns the command that a request names, after checking the name and the number of arguments. Redis also
+     * performs these two checks first.
      *
-     * @throws CommandException if it does not exist or can't have so many arguments
+     * @throws CommandException if the command does not exist or the number of arguments is wrong
      */
     public CommandSpec resolve(byte[][] arguments) {
         CommandSpec spec = find(arguments);
@@ -99,7 +103,7 @@ public final class CommandTable {
         return line.toString();
     }
 
-    /** As printf's %.*s: at most so many bytes, and only up to the first NUL. */
+    /** Converts bytes to text like printf's {@code %.*s}, stopping after {@code limit} bytes or at the first NUL. */
     static String quoted(byte[] bytes, int limit) {
         int end = 0;
         while (end < bytes.length && end < limit && bytes[end] != 0) {

@@ -1,11 +1,11 @@
 package io.elastickv.redis.internal.command;
 
-/** Puts the table of all commands together. */
+/** Builds the table of all commands. */
 public final class Commands {
 
     private Commands() {}
 
-    /** The table whose handlers work for {@code server}. */
+    /** Returns a new command table whose handlers operate on {@code server}. */
     public static CommandTable table(Server server) {
         CommandTable table = new CommandTable();
         Retry retry = new Retry(server.timeout());

@@ -15,8 +15,9 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
- * {@code CONFIG}: tells clients what holds here in Redis' terms. Setting a parameter to what it is succeeds; otherwise
- * only {@link Hints} can be set, and only for this adapter.
+ * Implements {@code CONFIG}, which reports the adapter's settings as Redis parameters. Setting a parameter to its
+ * current value always succeeds. Only the parameters in {@link Hints} accept a different value, and the change applies
+ * only to this adapter.
  */
 final class ConfigCommands {
 
@@ -35,11 +36,17 @@ final class ConfigCommands {
                 .group("server")
                 .since("2.0.0")
                 .complexity("Depends on subcommand.")
-                .doc("Shows this adapter's settings in Redis' terms.", "");
-        sub(config, "get", -3, "2.0.0", "Returns what holds now.", "parameter [parameter ...]")
+                .doc("Shows this adapter's settings as Redis parameters.", "");
+        sub(config, "get", -3, "2.0.0", "Returns the current values of parameters.", "parameter [parameter ...]")
                 .complexity("O(N) when N is the number of configuration parameters provided")
                 .does(this::get);
-        sub(config, "set", -4, "2.0.0", "Changes hints of this adapter.", "parameter value [parameter value ...]")
+        sub(
+                        config,
+                        "set",
+                        -4,
+                        "2.0.0",
+                        "Sets Redis tuning parameters, which have no effect on this adapter.",
+                        "parameter value [parameter value ...]")
                 .complexity("O(N) when N is the number of configuration parameters provided")
                 .tips("request_policy:all_nodes response_policy:all_succeeded")
                 .does(this::set);
@@ -49,7 +56,7 @@ final class ConfigCommands {
                     table.resetStatistics();
                     call.reply(Replies.OK);
                 });
-        sub(config, "rewrite", 2, "2.8.0", "Fails: there is no such file.", "")
+        sub(config, "rewrite", 2, "2.8.0", "Always fails: there is no configuration file.", "")
                 .does(call -> call.reply(Reply.error("ERR The server is running without a config file")));
         sub(config, "help", 2, "5.0.0", "Lists the subcommands.", "")
                 .flags("loading stale")
@@ -71,7 +78,7 @@ final class ConfigCommands {
             "REWRITE",
             "    Rewrite the configuration file.");
 
-    /** What holds now. */
+    /** Returns the current values of all parameters. */
     private Map<String, String> parameters(ClientState client) {
         Map<String, String> map = new LinkedHashMap<>();
         map.put("aclfile", Objects.toString(server.users().file(), ""));
@@ -109,7 +116,10 @@ final class ConfigCommands {
         return map;
     }
 
-    /** Any other user who may read settings could else become the default user, who may do everything. */
+    /**
+     * Returns the value of {@code requirepass}, which only the default user may see. Otherwise, any user who may read
+     * settings could authenticate as the unrestricted default user.
+     */
     private String passwordFor(ClientState client) {
         byte[] password = server.password();
         User user = client.user();
@@ -118,7 +128,10 @@ final class ConfigCommands {
                 : "";
     }
 
-    /** A name that is no pattern is told as it was asked for. */
+    /**
+     * Implements {@code CONFIG GET}. If an argument is a plain name and not a pattern, the reply keeps the client's
+     * spelling.
+     */
     private void get(Call call) {
         Map<String, String> present = parameters(call.client());
         Map<String, String> found = new LinkedHashMap<>();
@@ -165,7 +178,7 @@ final class ConfigCommands {
             }
         }
         changes.keySet().removeIf(name -> !Hints.contains(name));
-        changes.replaceAll((name, value) -> { // all of them before any is set
+        changes.replaceAll((name, value) -> { // Validate all values before setting any.
             try {
                 return Hints.normal(name, value);
             } catch (IllegalArgumentException e) {

@@ -8,10 +8,10 @@ import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 
-/** Commands about the connection itself. */
+/** Implements the commands that affect only the connection, such as {@code PING}, {@code AUTH} and {@code HELLO}. */
 final class ConnectionCommands {
 
-    /** The version of Redis whose replies these are. */
+    /** The Redis version whose replies the adapter imitates. */
     static final String REDIS_VERSION = "7.0.15";
 
     private static final String ENTRY_FLAGS = "noscript loading stale fast no_auth allow_busy";
@@ -26,7 +26,7 @@ final class ConnectionCommands {
     void define(CommandTable table) {
         connection(table, "ping", -1, "fast")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
-                .doc("Answers.", "[message]")
+                .doc("Returns PONG or the given message.", "[message]")
                 .does(ConnectionCommands::ping);
         connection(table, "echo", 2, "loading stale fast")
                 .doc("Sends its argument back.", "message")
@@ -35,44 +35,44 @@ final class ConnectionCommands {
                 .inTransactions(false)
                 .since("6.0.0")
                 .doc(
-                        "Chooses the protocol's version and tells about the server.",
+                        "Selects the protocol version and describes the server.",
                         "[protover [AUTH username password] [SETNAME clientname]]")
                 .does(this::hello);
         connection(table, "auth", -2, ENTRY_FLAGS)
                 .complexity("O(N) where N is the number of passwords defined for the user")
-                .doc("Gives the password.", "[username] password")
+                .doc("Authenticates the connection.", "[username] password")
                 .does(this::auth);
         connection(table, "select", 2, "loading stale fast")
-                .doc("Chooses a database: there is only 0.", "index")
+                .doc("Selects a database. Only database 0 exists.", "index")
                 .does(ConnectionCommands::select);
         connection(table, "quit", -1, ENTRY_FLAGS)
-                .doc("Ends the connection after this reply.", "")
+                .doc("Closes the connection after this reply.", "")
                 .does(call -> {
                     call.reply(Replies.OK);
                     call.client().closeAfterReplies();
                 });
         connection(table, "reset", 1, ENTRY_FLAGS)
                 .since("6.2.0")
-                .doc("Back to the state of a new connection.", "")
+                .doc("Restores the state of a new connection.", "")
                 .does(call -> {
                     call.client().reset();
                     call.reply(Reply.simple("RESET"));
                 });
         clusterMode(table, "readonly", 1, "loading stale fast")
-                .doc("Accepted: reads are linearizable on every node anyway.", "")
+                .doc("Has no effect: reads are linearizable on every node anyway.", "")
                 .does(call -> {
-                    // Reads are linearizable on every node: there is nothing to switch.
+                    // Reads are linearizable on every node, so READONLY only changes a flag in CLIENT LIST.
                     call.client().flag('r', true);
                     call.reply(Replies.OK);
                 });
         clusterMode(table, "readwrite", 1, "loading stale fast")
-                .doc("Takes READONLY back.", "")
+                .doc("Reverts READONLY.", "")
                 .does(call -> {
                     call.client().flag('r', false);
                     call.reply(Replies.OK);
                 });
         clusterMode(table, "asking", 1, "fast")
-                .doc("Accepted: nobody is ever redirected.", "")
+                .doc("Has no effect: clients are never redirected.", "")
                 .does(call -> call.reply(Replies.OK));
     }
 
@@ -114,7 +114,7 @@ final class ConnectionCommands {
     private void enter(ClientState client, String name, byte[] password) {
         Account account = server.users().authenticate(name, password);
         if (account == null) {
-            // An unknown name is not logged: it may be a password in the wrong place.
+            // Do not log an unknown user name, because it may be a password sent in the wrong position.
             User user = server.users().named(name);
             server.authenticationFailed(
                     client,

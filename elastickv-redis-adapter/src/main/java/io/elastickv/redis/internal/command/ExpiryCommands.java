@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
 
-/** When keys expire. */
+/** Implements the commands that set, read and remove the expiry of a key. */
 final class ExpiryCommands {
 
     private static final long NO_KEY = -2;
@@ -30,29 +30,46 @@ final class ExpiryCommands {
     }
 
     void define(CommandTable table) {
-        expire(table, "expire", true, false, "1.0.0", "Lets a key expire after some seconds.", "seconds");
-        expire(table, "pexpire", false, false, "2.6.0", "Lets a key expire after some milliseconds.", "milliseconds");
-        expire(table, "expireat", true, true, "1.2.0", "Lets a key expire at a time in seconds.", "unix-time-seconds");
+        expire(table, "expire", true, false, "1.0.0", "Sets a key's time to live in seconds.", "seconds");
+        expire(table, "pexpire", false, false, "2.6.0", "Sets a key's time to live in milliseconds.", "milliseconds");
+        expire(
+                table,
+                "expireat",
+                true,
+                true,
+                "1.2.0",
+                "Sets a key's expiry as a Unix time in seconds.",
+                "unix-time-seconds");
         expire(
                 table,
                 "pexpireat",
                 false,
                 true,
                 "2.6.0",
-                "Lets a key expire at a time in milliseconds.",
+                "Sets a key's expiry as a Unix time in milliseconds.",
                 "unix-time-milliseconds");
-        read(table, "ttl", "1.0.0", "Tells how many seconds a key has left.", info -> seconds(timeToLive(info)))
+        read(table, "ttl", "1.0.0", "Returns a key's time to live in seconds.", info -> seconds(timeToLive(info)))
                 .tips("nondeterministic_output");
-        read(table, "pttl", "2.6.0", "Tells how many milliseconds a key has left.", ExpiryCommands::timeToLive)
+        read(table, "pttl", "2.6.0", "Returns a key's time to live in milliseconds.", ExpiryCommands::timeToLive)
                 .tips("nondeterministic_output");
-        read(table, "expiretime", "7.0.0", "Tells when a key expires, in seconds.", info -> seconds(expiresAt(info)));
-        read(table, "pexpiretime", "7.0.0", "Tells when a key expires, in milliseconds.", ExpiryCommands::expiresAt);
+        read(
+                table,
+                "expiretime",
+                "7.0.0",
+                "Returns a key's expiry as a Unix time in seconds.",
+                info -> seconds(expiresAt(info)));
+        read(
+                table,
+                "pexpiretime",
+                "7.0.0",
+                "Returns a key's expiry as a Unix time in milliseconds.",
+                ExpiryCommands::expiresAt);
         table.add("persist", 2)
                 .flags("write fast")
                 .categories("keyspace write")
                 .key(1, 0, 1, "RW update")
                 .since("2.2.0")
-                .doc("Lets a key live forever again.", "key")
+                .doc("Removes a key's expiry.", "key")
                 .does(call -> call.reply(call.store().removeExpiry(call.bytes(1)), done -> Reply.integer(done)));
     }
 
@@ -94,7 +111,7 @@ final class ExpiryCommands {
         return info.expiresAt().map(Instant::toEpochMilli).orElse(NO_EXPIRY);
     }
 
-    /** To the nearest second, as Redis. */
+    /** Rounds milliseconds to the nearest second, as Redis does. Negative status values are returned unchanged. */
     private static long seconds(long millis) {
         return millis < 0 ? millis : millis / 1000 + (millis % 1000 >= 500 ? 1 : 0);
     }
@@ -130,7 +147,7 @@ final class ExpiryCommands {
             call.reply(retry.untilDone(call.store(), key, () -> ifAnyAndEarlier(call.store(), key, expiry)));
             return;
         }
-        // A key without expiry is never earlier: GT says XX already.
+        // GT implies XX, because no time is later than the expiry of a key that never expires.
         ExpiryCondition condition = nx
                 ? ExpiryCondition.IF_NONE
                 : gt
@@ -149,13 +166,16 @@ final class ExpiryCommands {
             throw SetOptions.invalidTime(name);
         }
         if (millis <= 0) {
-            // Past by every clock of the cluster, whatever the difference between them.
+            // Use a time that is in the past on every node, however much the nodes' clocks differ.
             return Expiry.at(Instant.ofEpochMilli(1));
         }
         return absolute ? Expiry.at(Instant.ofEpochMilli(millis)) : Expiry.after(Duration.ofMillis(millis));
     }
 
-    /** The store has no such condition: look, then change if the key is still the same. */
+    /**
+     * Implements the options {@code XX LT}, for which the store has no condition. Reads the key's expiry, then changes
+     * the expiry if the key has not changed in between.
+     */
     private CompletableFuture<Optional<Reply>> ifAnyAndEarlier(AsyncKeyValueStore store, Bytes key, Expiry expiry) {
         return store.metadata(key).thenCompose(found -> {
             if (found.isEmpty() || found.get().timeToLive().isEmpty() || !earlier(expiry, found.get())) {

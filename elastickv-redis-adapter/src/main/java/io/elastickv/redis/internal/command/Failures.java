@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What clients are told of the store's exceptions. The codes are those that clients know what to do about:
- * {@code CLUSTERDOWN} and {@code TRYAGAIN} mean in Redis, too, that the command had no effect and may be sent again;
- * when the outcome is unknown, a plain {@code ERR} keeps clients from repeating the command on their own.
+ * Converts the store's exceptions to error replies, using codes that Redis clients already handle. As in Redis,
+ * {@code CLUSTERDOWN} and {@code TRYAGAIN} mean that the command had no effect and may be retried. An unknown outcome
+ * is reported as a plain {@code ERR}, so that clients do not retry the command automatically.
  */
 public final class Failures {
 
@@ -20,7 +20,7 @@ public final class Failures {
 
     private Failures() {}
 
-    /** The reply that stands for {@code failure}. */
+    /** Returns the error reply for {@code failure}. */
     public static Reply replyTo(Throwable failure) {
         Throwable cause = cause(failure);
         if (cause instanceof CommandException error) {
@@ -59,10 +59,10 @@ public final class Failures {
         }
     }
 
-    /** What Redis Cluster says of keys in different slots. */
+    /** The error that Redis Cluster returns when the keys of a command belong to different slots. */
     public static final String CROSS_SLOT = "CROSSSLOT Keys in request don't hash to the same slot";
 
-    /** The exception itself, out of the wrappers that futures put around it. */
+    /** Returns the underlying exception, without the {@code CompletionException} wrappers that futures add. */
     static Throwable cause(Throwable failure) {
         Throwable cause = failure;
         while (cause instanceof CompletionException && cause.getCause() != null) {

@@ -4,13 +4,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Futures whose end is handled by a callback that does not fail. */
+/** Attaches completion callbacks that do not throw to futures. */
 final class Futures {
 
     private Futures() {}
 
-    /** Calls {@code callback} with the value, or with the failure, when the future has ended. */
-    @SuppressWarnings("FutureReturnValueIgnored") // The callback takes the failure, and has none of its own.
+    /** Calls {@code callback} with the future's value or failure when the future completes. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback handles the failure and does not throw.
     static <T> void whenDone(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> callback) {
         future.whenComplete(callback);
     }

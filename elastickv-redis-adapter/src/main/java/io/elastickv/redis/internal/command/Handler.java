@@ -1,14 +1,15 @@
 package io.elastickv.redis.internal.command;
 
-/** Carries out a command. */
+/** Executes a Redis command. */
 @FunctionalInterface
 public interface Handler {
 
     /**
-     * Begins the command; it ends when the call is given its reply, now or later. Runs on an event loop: must not
-     * block.
+     * Starts the command. The command completes when the call receives its reply, which may happen after this method
+     * returns. This method runs on an event loop and must not block.
      *
-     * @throws RuntimeException becomes the reply, if the call was not given one
+     * @throws RuntimeException to fail the command; the exception becomes the error reply unless the call already has a
+     *     reply
      */
     void handle(Call call);
 }

@@ -4,12 +4,12 @@ import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The answers to {@code HELP}. */
+/** Builds the replies of the {@code HELP} subcommands. */
 final class Help {
 
     private Help() {}
 
-    /** The lines between the heading and the entry of HELP itself, which are the same everywhere. */
+    /** Returns {@code lines} between the standard heading and the standard entry for {@code HELP} itself. */
     static Reply reply(String command, List<String> lines) {
         List<Reply> replies = new ArrayList<>(lines.size() + 3);
         replies.add(Reply.simple(command + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));

@@ -12,18 +12,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Parameters of {@code CONFIG} that in Redis tune how values are encoded, or what the server does beside its commands.
- * No reply depends on them, and nothing here does: they can be set to what Redis takes, and are told as they were set.
- * Thread-safe.
+ * The {@code CONFIG} parameters that tune value encodings and background work in Redis. These parameters have no effect
+ * on the adapter or on the replies of other commands. They accept the same values as in Redis, and {@code CONFIG GET}
+ * returns the value that was set. Thread-safe.
  */
 final class Hints {
 
-    /** What a parameter can be. */
+    /** The type of a parameter, which validates its values. */
     private interface Kind {
         /**
-         * The value as it is told afterwards.
+         * Validates a value and returns the normalized form that {@code CONFIG GET} reports.
          *
-         * @throws IllegalArgumentException in Redis' words if the parameter can't be that
+         * @throws IllegalArgumentException with Redis's error text if the value is invalid
          */
         String normal(String value);
     }
@@ -33,10 +33,10 @@ final class Hints {
     private static final Pattern SIZE = Pattern.compile("([0-9]{1,19})(b|k|kb|m|mb|g|gb)?");
 
     private static final Map<String, Hint> HINTS = new TreeMap<>();
-    /** Parameters that Redis knows under an earlier name as well. */
+    /** Maps the old names that Redis still accepts to the current parameter names. */
     private static final Map<String, String> NEW_NAMES = new TreeMap<>();
 
-    // As in Redis 7.0 where nothing is known better.
+    // The initial values are the defaults of Redis 7.0, unless another value describes the adapter better.
     static {
         number("active-defrag-cycle-max", 25, 1, 99);
         number("active-defrag-cycle-min", 1, 1, 99);
@@ -131,7 +131,7 @@ final class Hints {
         }));
     }
 
-    /** Told in bytes. */
+    /** Defines a memory size parameter, which accepts units and is reported in bytes. */
     private static void size(String name, long initial, long least) {
         HINTS.put(name, new Hint(Long.toString(initial), value -> within(bytes(value), least, Long.MAX_VALUE)));
     }
@@ -158,7 +158,7 @@ final class Hints {
             try {
                 return Math.multiplyExact(Long.parseLong(size.group(1)), factor);
             } catch (ArithmeticException | NumberFormatException tooLarge) {
-                // said below
+                // The exception below also covers this case.
             }
         }
         throw new IllegalArgumentException("argument must be a memory value");
@@ -172,7 +172,7 @@ final class Hints {
         return HINTS.containsKey(newName(name));
     }
 
-    /** All of them, under old names as well. */
+    /** Returns all parameters and their values, including entries for the old names. */
     Map<String, String> all() {
         Map<String, String> all = new LinkedHashMap<>(values);
         NEW_NAMES.forEach((old, name) -> all.put(old, values.getOrDefault(name, "")));
@@ -184,9 +184,9 @@ final class Hints {
     }
 
     /**
-     * The value as it is told afterwards.
+     * Validates a value and returns the normalized form that {@code CONFIG GET} reports.
      *
-     * @throws IllegalArgumentException in Redis' words if the parameter can't be that
+     * @throws IllegalArgumentException with Redis's error text if the value is invalid
      */
     static String normal(String name, String value) {
         Hint hint = HINTS.get(newName(name));

@@ -15,12 +15,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Commands on keys, whatever their value. */
+/** Implements the generic key commands, such as {@code DEL}, {@code EXISTS} and {@code RENAME}. */
 final class KeyCommands {
 
     private static final int FAN_OUT = 64;
 
-    /** As many as Redis has unless told otherwise; which of its errors comes depends on it. */
+    /**
+     * The default number of databases in Redis. This number determines which error Redis returns for a database index.
+     */
     private static final int DATABASES = 16;
 
     private final Retry retry;
@@ -31,24 +33,24 @@ final class KeyCommands {
 
     void define(CommandTable table) {
         several(table, "del", "write", "keyspace write", "RM delete")
-                .doc("Deletes keys; how many there were is returned.", "key [key ...]")
+                .doc("Deletes keys and returns the number of deleted keys.", "key [key ...]")
                 .does(this::delete);
         several(table, "unlink", "write fast", "keyspace write", "RM delete")
                 .since("4.0.0")
                 .doc("Deletes keys; the same as DEL.", "key [key ...]")
                 .does(this::delete);
         several(table, "exists", "readonly fast", "keyspace read", "RO")
-                .doc("Counts which of the keys exist.", "key [key ...]")
+                .doc("Returns how many of the keys exist.", "key [key ...]")
                 .does(this::countExisting);
         several(table, "touch", "readonly fast", "keyspace read", "RO")
                 .since("3.2.1")
-                .doc("Counts which of the keys exist.", "key [key ...]")
+                .doc("Returns how many of the keys exist.", "key [key ...]")
                 .does(this::countExisting);
         table.add("type", 2)
                 .flags("readonly fast")
                 .categories("keyspace read")
                 .key(1, 0, 1, "RO")
-                .doc("Tells whether a key holds a string or does not exist.", "key")
+                .doc("Returns string if the key exists, and otherwise none.", "key")
                 .does(call -> call.reply(
                         call.store().metadata(call.bytes(1)),
                         found -> Reply.simple(found.isPresent() ? "string" : "none")));
@@ -58,7 +60,7 @@ final class KeyCommands {
                 .key(1, 0, 1, "RW access delete")
                 .key(2, 0, 1, "OW update")
                 .sharingASlot()
-                .doc("Moves a value to another key of its slot.", "key newkey")
+                .doc("Renames a key within its slot.", "key newkey")
                 .does(call -> rename(call, true));
         table.add("renamenx", 3)
                 .flags("write fast")
@@ -66,7 +68,7 @@ final class KeyCommands {
                 .key(1, 0, 1, "RW access delete")
                 .key(2, 0, 1, "OW insert")
                 .sharingASlot()
-                .doc("Moves a value to another key of its slot if that does not exist.", "key newkey")
+                .doc("Renames a key within its slot, unless the new key exists.", "key newkey")
                 .does(call -> rename(call, false));
         table.add("copy", -3)
                 .flags("write denyoom")
@@ -76,7 +78,7 @@ final class KeyCommands {
                 .sharingASlot()
                 .since("6.2.0")
                 .doc(
-                        "Writes a key's value and expiry to another key of its slot.",
+                        "Copies a key's value and expiry to another key in the same slot.",
                         "source destination [DB destination-db] [REPLACE]")
                 .does(this::copy);
     }
@@ -103,7 +105,7 @@ final class KeyCommands {
         call.reply(call.store().deleteAll(keys), Reply::integer);
     }
 
-    /** A key given twice counts twice. */
+    /** Replies with the number of given keys that exist. A key that is given twice is counted twice. */
     private void countExisting(Call call) {
         call.reply(countExisting(call, 1, 0), Reply::integer);
     }
@@ -181,7 +183,10 @@ final class KeyCommands {
                 })));
     }
 
-    /** Writes to {@code to} what was read from {@code from}, if that has not changed. */
+    /**
+     * Writes the value {@code source} to the key {@code to}, provided that {@code from} has not changed since the value
+     * was read.
+     */
     private static CompletableFuture<Boolean> transfer(
             AsyncKeyValueStore store, Bytes from, VersionedValue source, Bytes to, boolean overwrite, boolean delete) {
         Batch.Builder batch = Batch.builder().require(from, Condition.unchanged(source));

@@ -11,20 +11,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The 80-bit floating point numbers that Redis on x86-64 computes {@code INCRBYFLOAT} with: a significand of 64 bits,
- * rounded half to even, printed with 17 digits after the point less trailing zeros. So the replies have the same
- * digits. Immutable.
+ * Emulates the 80-bit floating-point numbers that Redis uses for {@code INCRBYFLOAT} on x86-64, so that replies have
+ * the same digits as in Redis. A number has a 64-bit significand and is rounded half to even. It is printed with 17
+ * digits after the decimal point, without trailing zeros. Immutable.
  */
 final class LongDouble {
 
     static final LongDouble ZERO = new LongDouble(BigDecimal.ZERO, false);
 
     private static final int SIGNIFICAND_BITS = 64;
-    /** The power of two that no finite value reaches. */
+    /** Every finite value is less than two to the power of this exponent. */
     private static final int MAX_EXPONENT = 16384;
-    /** The smallest power of two of a subnormal number's last bit. */
+    /** The binary exponent of the least significant bit of a subnormal number. */
     private static final int MIN_EXPONENT = -16445;
-    /** Redis copies the text into a buffer of 5 KiB and refuses what does not fit. */
+    /** Redis copies the text into a 5 KiB buffer and rejects text that does not fit. */
     private static final int MAX_TEXT_BYTES = 5 * 1024 - 1;
 
     private static final Pattern DECIMAL = Pattern.compile("[+-]?(?:\\d+(?:\\.\\d*)?|\\.\\d+)(?:[eE]([+-]?\\d+))?");
@@ -41,9 +41,9 @@ final class LongDouble {
     }
 
     /**
-     * Parses what strtold accepts, less leading white space and NaN.
+     * Parses the syntax that {@code strtold} accepts, except for leading white space and NaN.
      *
-     * @throws CommandException if it is no number or out of range
+     * @throws CommandException if the text is not a number or is out of range
      */
     static LongDouble parse(byte[] bytes) {
         String text = new String(bytes, ISO_8859_1);
@@ -76,7 +76,7 @@ final class LongDouble {
             int power = power(exponent);
             BigDecimal significand = new BigDecimal(
                     text.substring(0, text.toLowerCase(Locale.ROOT).indexOf('e')));
-            // A power beyond this is out of range whatever the digits before it; and BigDecimal must not unfold it.
+            // A larger exponent is out of range for any significand. Reject it before BigDecimal expands the number.
             if (significand.signum() != 0 && Math.abs(power) > 2 * MAX_TEXT_BYTES) {
                 throw notAFloat();
             }
@@ -109,7 +109,7 @@ final class LongDouble {
         return power.intValue();
     }
 
-    /** The sum; exact, then rounded. */
+    /** Computes the exact sum and then rounds it. */
     LongDouble plus(LongDouble other) {
         if (infinite || other.infinite) {
             throw notFinite();
@@ -131,7 +131,7 @@ final class LongDouble {
         return value.abs().compareTo(new BigDecimal(BigInteger.ONE.shiftLeft(MAX_EXPONENT))) >= 0;
     }
 
-    /** To the nearest number with a significand of 64 bits, half to even. */
+    /** Rounds to the nearest number with a 64-bit significand, with ties to even. */
     private static BigDecimal round(BigDecimal exact) {
         if (exact.signum() == 0) {
             return BigDecimal.ZERO;
@@ -146,7 +146,7 @@ final class LongDouble {
     }
 
     private static int floorLog2(BigDecimal magnitude) {
-        // An estimate from the decimal digits, then made exact.
+        // Estimate the logarithm from the decimal digits, then correct the estimate.
         double log10 = magnitude.precision()
                 - magnitude.scale()
                 + Math.log10(
@@ -162,12 +162,12 @@ final class LongDouble {
         return log;
     }
 
-    /** Times a power of two, exactly. */
+    /** Multiplies a number by a power of two without rounding. */
     private static BigDecimal scale(BigDecimal number, int powerOfTwo) {
         if (powerOfTwo >= 0) {
             return number.multiply(new BigDecimal(BigInteger.ONE.shiftLeft(powerOfTwo)));
         }
-        // Dividing by 2^n is multiplying by 5^n and moving the point by n.
+        // Dividing by 2^n equals multiplying by 5^n and moving the decimal point n places to the left.
         BigDecimal fives = new BigDecimal(BigInteger.valueOf(5).pow(-powerOfTwo), -powerOfTwo);
         return number.multiply(fives);
     }

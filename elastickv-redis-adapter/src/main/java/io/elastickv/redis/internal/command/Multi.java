@@ -9,35 +9,36 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a connection prepares until {@code EXEC}: the keys that it watches and, since {@code MULTI}, its commands.
- * Confined to the connection's event loop, except {@link #size()}.
+ * The transaction state of a connection before {@code EXEC}: the watched keys and the commands queued since
+ * {@code MULTI}. All methods except {@link #size()} must be called on the connection's event loop.
  */
 public final class Multi {
 
     private static final Set<String> NEVER_QUEUED = Set.of("multi", "exec", "discard", "watch", "quit", "reset");
 
     /**
-     * The memory that commands and watched keys may have, which for small commands is several times what was sent: some
-     * 200,000 of them. What a transaction writes may have half of it: that is one batch of the store.
+     * The memory limit for queued commands and watched keys. A small command occupies several times its size on the
+     * wire, so the limit allows about 200,000 small commands. The writes of a transaction form one batch of the store,
+     * which is limited to half of this size.
      */
     static final long MAX_BYTES = 2L * Limits.MAX_BATCH_BYTES;
 
     private Watches watches = new Watches();
     private List<QueuedCommand> queue = new ArrayList<>();
     private long bytes;
-    /** Of the first key; -1 while there is none. */
+    /** The slot of the queued keys, or -1 if no queued command has a key yet. */
     private int slot = -1;
 
     private boolean crossSlot;
-    private boolean spoiled;
+    private boolean aborted;
     private volatile int size = -1;
 
-    /** The number of commands queued; -1 outside a transaction. May be called from any thread. */
+    /** Returns the number of queued commands, or -1 outside a transaction. May be called from any thread. */
     public int size() {
         return size;
     }
 
-    /** Whether the command is to be queued, not run. */
+    /** Returns whether the command must be queued instead of executed. */
     public boolean takes(CommandSpec spec) {
         return size >= 0 && !NEVER_QUEUED.contains(spec.fullName());
     }
@@ -45,16 +46,16 @@ public final class Multi {
     /**
      * Queues a command.
      *
-     * @param keys the command's
-     * @param commandBytes the memory that it holds
-     * @throws CommandException if it can't be part of a transaction
+     * @param keys the keys of the command
+     * @param commandBytes the memory that the command occupies
+     * @throws CommandException if the command cannot be part of this transaction
      */
     public void add(CommandSpec spec, Call call, Bytes[] keys, long commandBytes) {
         if (!spec.inTransactions()) {
             throw new CommandException("ERR Command not allowed inside a transaction");
         }
         CommandSpec.checkSameSlot(keys);
-        if (spoiled) {
+        if (aborted) {
             return;
         }
         hold(commandBytes);
@@ -75,9 +76,10 @@ public final class Multi {
     }
 
     /**
-     * A command was refused when it arrived: a transaction that lacks one must not run.
+     * Records that a command was rejected on arrival. An open transaction is marked as failed, because it must not run
+     * with a command missing.
      *
-     * @return what the client is told
+     * @return the error to send to the client
      */
     public CommandException refused(byte[] command, CommandException error) {
         if (Ascii.equal(command, "exec")) {
@@ -87,7 +89,7 @@ public final class Multi {
                     + (reason.startsWith("ERR ") ? reason.substring(4) : reason));
         }
         if (size >= 0) {
-            spoiled = true;
+            aborted = true;
             queue.clear();
         }
         return error;
@@ -100,7 +102,7 @@ public final class Multi {
         size = 0;
     }
 
-    /** Adds keys; what they are now is to be read into the result. */
+    /** Adds watched keys. The caller must then read the current state of the keys into the returned object. */
     Watches watch(List<Bytes> keys) {
         if (size >= 0) {
             throw new CommandException("ERR WATCH inside MULTI is not allowed");
@@ -121,7 +123,10 @@ public final class Multi {
         }
     }
 
-    /** Ends the transaction, whatever comes of it; {@code call} is the {@code EXEC}. */
+    /**
+     * Returns the queued transaction for the {@code EXEC} request {@code call}. The transaction state is reset even if
+     * this method throws.
+     */
     Transaction exec(Call call, Server server, Retry retry) {
         if (size < 0) {
             throw new CommandException("ERR EXEC without MULTI");
@@ -130,7 +135,7 @@ public final class Multi {
             if (crossSlot) {
                 throw new CommandException(Failures.CROSS_SLOT);
             }
-            if (spoiled) {
+            if (aborted) {
                 throw new CommandException("EXECABORT Transaction discarded because of previous errors.");
             }
             checkAgain(call);
@@ -140,7 +145,10 @@ public final class Multi {
         }
     }
 
-    /** The user's rules may have been loaded anew since the commands were queued. */
+    /**
+     * Checks the permissions for the queued commands again, because the user's rules may have been reloaded since the
+     * commands were queued.
+     */
     private void checkAgain(Call exec) {
         User user = exec.client().user();
         if (user != null && user.unrestricted()) {
@@ -153,14 +161,14 @@ public final class Multi {
         }
     }
 
-    /** Forgets everything: commands and watched keys. */
+    /** Discards the queued commands and the watched keys. */
     public void discard() {
         watches = new Watches();
         queue = new ArrayList<>();
         bytes = 0;
         slot = -1;
         crossSlot = false;
-        spoiled = false;
+        aborted = false;
         size = -1;
     }
 }

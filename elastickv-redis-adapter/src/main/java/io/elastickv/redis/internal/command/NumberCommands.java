@@ -12,7 +12,7 @@ import io.elastickv.redis.internal.resp.Reply;
 import java.util.List;
 import java.util.Optional;
 
-/** Values that are numbers. */
+/** Implements the commands that increment and decrement numeric values. */
 final class NumberCommands {
 
     private final Retry retry;
@@ -56,7 +56,10 @@ final class NumberCommands {
         call.reply(call.store().increment(call.bytes(1), delta), Reply::integer);
     }
 
-    /** One addition of the sum; each call is told the value that it would have seen in its turn. */
+    /**
+     * Executes several increments as one increment by their sum. Each call receives the value that it would have seen
+     * if the calls had run one by one.
+     */
     private void addAll(List<? extends Call> calls, long delta) {
         int count = calls.size();
         Futures.whenDone(calls.get(0).store().increment(calls.get(0).bytes(1), delta * count), (sum, failure) -> {
@@ -66,7 +69,7 @@ final class NumberCommands {
                 }
             } else if (Failures.cause(failure) instanceof InvalidRequestException invalid
                     && invalid.reason() == InvalidRequestException.Reason.INTEGER_OVERFLOW) {
-                // Some of them may still fit.
+                // The sum overflows, but some of the individual increments may still succeed.
                 addOneByOne(calls, 0, delta);
             } else {
                 calls.forEach(call -> call.fail(failure));

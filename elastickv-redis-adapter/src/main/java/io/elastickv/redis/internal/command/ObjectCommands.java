@@ -6,10 +6,10 @@ import io.elastickv.redis.internal.resp.Reply;
 import java.util.List;
 import java.util.function.Function;
 
-/** {@code OBJECT}: what Redis tells of how it stores a value, as it would be told of the same value. */
+/** Implements {@code OBJECT}. The replies describe how Redis would store the same value. */
 final class ObjectCommands {
 
-    /** Up to this length Redis allocates object and string in one piece. */
+    /** The maximum string length for which Redis stores the object header and the string in one allocation. */
     private static final int EMBEDDED_BYTES = 44;
 
     private static final long SHARED_INTEGERS = 10_000;
@@ -19,12 +19,12 @@ final class ObjectCommands {
         CommandSpec object = table.add("object", -2)
                 .since("2.2.3")
                 .complexity("Depends on subcommand.")
-                .doc("Tells how Redis would store a value.", "");
-        sub(object, "encoding", "2.2.3", "Tells how Redis would encode the value.")
+                .doc("Reports how Redis would store a value.", "");
+        sub(object, "encoding", "2.2.3", "Reports how Redis would encode the value.")
                 .does(call -> value(call, value -> Reply.bulk(encoding(value))));
-        sub(object, "refcount", "2.2.3", "Tells how often Redis would share the value.")
+        sub(object, "refcount", "2.2.3", "Returns the reference count that the value would have in Redis.")
                 .does(call -> value(call, value -> Reply.integer(isShared(value) ? SHARED_REFERENCES : 1)));
-        sub(object, "idletime", "2.2.3", "Always 0: accesses are not recorded.")
+        sub(object, "idletime", "2.2.3", "Always returns 0: accesses are not recorded.")
                 .does(call -> value(call, value -> Replies.ZERO));
         sub(object, "freq", "4.0.0", "Fails as in Redis without an LFU policy.")
                 .does(call -> value(

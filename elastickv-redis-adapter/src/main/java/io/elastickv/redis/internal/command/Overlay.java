@@ -30,24 +30,27 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a transaction as its commands see them: what was read of the store, and over it what the commands have
- * written. {@link #batch()} brings that to the store if nothing that mattered has changed. What was not read, and is
- * needed, is collected in {@link #wants()}. Not thread-safe.
+ * A transaction's view of its keys, which layers the transaction's writes over the data read from the store.
+ * {@link #batch()} returns a batch that commits the writes if none of the keys that the commands read has changed. When
+ * a command needs data that has not been read yet, the command fails and the missing data is recorded in
+ * {@link #neededReads()}. Not thread-safe.
  *
- * <p>Time stands still meanwhile. It is the store's time if a key can tell it, as the adapter's clock may be wrong;
- * whether a key that is written with a time of expiry has already expired is in any case for the store to say.
+ * <p>The current time is fixed for the whole transaction. The adapter's clock may be wrong, so the overlay uses the
+ * store's time whenever it can be derived from a key that has an expiry. The store always decides whether a key written
+ * with an absolute expiry time has already expired.
  */
 final class Overlay {
 
-    /** Later than all times. */
+    /** The expiry time of a key that never expires. */
     private static final long NEVER = Long.MAX_VALUE;
 
     /**
-     * A key that exists, or has expired since the transaction wrote it.
+     * A key that exists, or that the transaction wrote with an expiry time that has already passed.
      *
-     * @param value null if it was not read
-     * @param version below 0 if the transaction has written the value
-     * @param expirySet whether the transaction has set the expiry; otherwise the store's stays, whatever it is by then
+     * @param value the value, or null if the value has not been read
+     * @param version the version, which is negative if the transaction wrote the value
+     * @param expirySet whether the transaction set the expiry; if not, the commit keeps the expiry that the key then
+     *     has in the store
      */
     private record Entry(@Nullable Bytes value, int length, long version, Expiry expiry, boolean expirySet) {
 
@@ -64,21 +67,24 @@ final class Overlay {
     private final Snapshot snapshot;
     private final long adapterMillis;
     private final long maxWrittenBytes;
-    private final Snapshot.Wants wants = new Snapshot.Wants();
+    private final Snapshot.NeededReads neededReads = new Snapshot.NeededReads();
     private final Set<Bytes> required = new LinkedHashSet<>();
     private final Map<Bytes, Optional<Entry>> written = new LinkedHashMap<>();
 
-    /** Times that were told to commands though the key is to expire a while after the transaction, whenever that is. */
-    private final Map<Long, Expiry> distances = new HashMap<>();
+    /**
+     * Maps the absolute expiry times reported to commands back to the relative expiries that they stand for. A relative
+     * expiry starts at the commit, whose time is not known yet.
+     */
+    private final Map<Long, Expiry> relativeExpiries = new HashMap<>();
 
     private long lastVersion;
     private long writtenBytes;
 
     /**
-     * Begins with what was read.
+     * Creates an overlay over the data in {@code snapshot}.
      *
-     * @param adapterMillis the time of the adapter's clock, for when the store's can't be known
-     * @param maxWrittenBytes see {@link #exhausted()}
+     * @param adapterMillis the time of the adapter's clock, used when the store's time cannot be determined
+     * @param maxWrittenBytes the limit that {@link #exhausted()} checks
      */
     Overlay(Snapshot snapshot, long adapterMillis, long maxWrittenBytes) {
         this.snapshot = snapshot;
@@ -86,25 +92,28 @@ final class Overlay {
         this.maxWrittenBytes = maxWrittenBytes;
     }
 
-    /** What commands needed to know and was not read: if there is anything, no reply means anything. */
-    Snapshot.Wants wants() {
-        return wants;
+    /**
+     * Returns the data that commands needed but that had not been read. Unless the result is empty, all replies of this
+     * run are invalid.
+     */
+    Snapshot.NeededReads neededReads() {
+        return neededReads;
     }
 
     /**
-     * Whether the values written, each time that they were, have more bytes than may be: commands that change a part of
-     * a value copy it.
+     * Returns whether the total size of all value writes exceeds the limit. Every write counts in full, because a
+     * command that changes part of a value copies the whole value.
      */
     boolean exhausted() {
         return writtenBytes > maxWrittenBytes;
     }
 
-    /** The batch applies only if the key has not changed since it was read. */
+    /** Makes the batch conditional on the key being unchanged since it was read. */
     void require(Bytes key) {
         required.add(key);
     }
 
-    /** What brings the commands' writes to the store; without steps if there are none. */
+    /** Returns the batch that commits the transaction's writes. The batch has no actions if nothing was written. */
     Batch batch() {
         Batch.Builder batch = Batch.builder();
         for (Bytes key : required) {
@@ -135,7 +144,7 @@ final class Overlay {
         return batch.build();
     }
 
-    private CommandException lacking() {
+    private CommandException notReadYet() {
         return new CommandException("ERR not read yet");
     }
 
@@ -143,9 +152,9 @@ final class Overlay {
         if (snapshot.nowMillis().isPresent()) {
             return snapshot.nowMillis().getAsLong();
         }
-        if (snapshot.canTellTime()) {
-            wants.time();
-            throw lacking();
+        if (snapshot.canDeriveTime()) {
+            neededReads.time();
+            throw notReadYet();
         }
         return adapterMillis;
     }
@@ -157,26 +166,26 @@ final class Overlay {
         return expiry instanceof Expiry.At at ? at.instant().toEpochMilli() : NEVER;
     }
 
-    private boolean isToCome(Bytes key, Expiry expiry) {
+    private boolean isInFuture(Bytes key, Expiry expiry) {
         if (!(expiry instanceof Expiry.At at)) {
             return true;
         }
         long time = at.instant().toEpochMilli();
-        if (!snapshot.has(key) && !snapshot.canTellTime()) {
-            wants.info(key); // What it was before may tell the time.
-            throw lacking();
+        if (!snapshot.has(key) && !snapshot.canDeriveTime()) {
+            neededReads.info(key); // The key's previous expiry may reveal the store's time.
+            throw notReadYet();
         }
-        return snapshot.isToCome(time) || time > now();
+        return snapshot.isInFuture(time) || time > now();
     }
 
     private Optional<Entry> find(Bytes key) {
         Optional<Entry> own = written.get(key);
         if (own != null) {
-            return own.filter(entry -> !entry.expirySet || isToCome(key, entry.expiry));
+            return own.filter(entry -> !entry.expirySet || isInFuture(key, entry.expiry));
         }
         if (!snapshot.has(key)) {
-            wants.info(key);
-            throw lacking();
+            neededReads.info(key);
+            throw notReadYet();
         }
         required.add(key);
         return snapshot.get(key).map(Entry::read);
@@ -186,24 +195,27 @@ final class Overlay {
         boolean unknown = !written.containsKey(key) && !snapshot.has(key);
         Optional<Entry> found = unknown ? Optional.empty() : find(key);
         if (unknown || (found.isPresent() && found.get().value == null)) {
-            wants.value(key);
-            throw lacking();
+            neededReads.value(key);
+            throw notReadYet();
         }
         return found;
     }
 
-    /** Says that the keys are needed, so that those that were not read are wanted together. */
-    void look(Collection<Bytes> keys, boolean whole) {
-        CommandException lacking = null;
+    /**
+     * Checks that all the keys have been read. All missing keys are recorded before this method throws, so that they
+     * can be read together.
+     */
+    void ensureRead(Collection<Bytes> keys, boolean whole) {
+        CommandException notReadYet = null;
         for (Bytes key : keys) {
             try {
                 Optional<Entry> unused = whole ? findWhole(key) : find(key);
             } catch (CommandException e) {
-                lacking = e;
+                notReadYet = e;
             }
         }
-        if (lacking != null) {
-            throw lacking;
+        if (notReadYet != null) {
+            throw notReadYet;
         }
     }
 
@@ -237,12 +249,15 @@ final class Overlay {
         return findWhole(key).map(this::versioned);
     }
 
-    /** With a distance from now as a time, which {@link #original} knows again: nobody need know what time it is. */
+    /**
+     * Converts an entry to a {@code VersionedValue}. A relative expiry is reported as an absolute time that
+     * {@link #original} can convert back, so the store's time is not needed.
+     */
     private VersionedValue versioned(Entry entry) {
         Optional<Instant> expiresAt;
         if (entry.expiry instanceof Expiry.After after) {
             long time = plus(snapshot.nowMillis().orElse(adapterMillis), after);
-            distances.put(time, after);
+            relativeExpiries.put(time, after);
             expiresAt = Optional.of(Instant.ofEpochMilli(time));
         } else {
             expiresAt = expiresAt(entry);
@@ -250,10 +265,13 @@ final class Overlay {
         return new VersionedValue(Objects.requireNonNull(entry.value), entry.version, expiresAt);
     }
 
-    /** The expiry that a command has taken over from another key. */
+    /**
+     * Restores the relative expiry behind an absolute time that a command copied from another key. Other expiries are
+     * returned unchanged.
+     */
     private Expiry original(Expiry expiry) {
         return expiry instanceof Expiry.At at
-                ? distances.getOrDefault(at.instant().toEpochMilli(), expiry)
+                ? relativeExpiries.getOrDefault(at.instant().toEpochMilli(), expiry)
                 : expiry;
     }
 
@@ -344,8 +362,8 @@ final class Overlay {
     }
 
     BatchResult execute(Batch batch) {
-        look(batch.requirements().stream().map(Batch.Requirement::key).toList(), false);
-        look(
+        ensureRead(batch.requirements().stream().map(Batch.Requirement::key).toList(), false);
+        ensureRead(
                 batch.actions().stream()
                         .filter(Batch.Get.class::isInstance)
                         .map(Batch.Action::key)

@@ -28,7 +28,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** An {@link Overlay} for handlers: every future has ended when it is returned. There is nothing but keys. */
+/**
+ * Presents an {@link Overlay} to command handlers as a store. Every returned future is already complete. Operations on
+ * the whole store are not supported.
+ */
 final class OverlayStore implements AsyncKeyValueStore {
 
     private final Overlay overlay;
@@ -46,7 +49,7 @@ final class OverlayStore implements AsyncKeyValueStore {
     }
 
     private static UnsupportedOperationException wholeStore() {
-        return new UnsupportedOperationException("a transaction has nothing but its keys");
+        return new UnsupportedOperationException("Operations on the whole store are not supported in a transaction");
     }
 
     @Override
@@ -68,7 +71,7 @@ final class OverlayStore implements AsyncKeyValueStore {
     @Override
     public CompletableFuture<MultiGetResult> getAll(Collection<Bytes> keys) {
         return done(() -> {
-            overlay.look(keys, true);
+            overlay.ensureRead(keys, true);
             Map<Bytes, VersionedValue> values = new LinkedHashMap<>();
             keys.forEach(key -> overlay.get(key).ifPresent(value -> values.put(key, value)));
             return new MultiGetResult(values, true);
@@ -160,7 +163,7 @@ final class OverlayStore implements AsyncKeyValueStore {
     @Override
     public CompletableFuture<Long> deleteAll(Collection<Bytes> keys) {
         return done(() -> {
-            overlay.look(keys, false);
+            overlay.ensureRead(keys, false);
             return new LinkedHashSet<>(keys)
                     .stream()
                             .filter(key ->

@@ -4,15 +4,15 @@ import io.elastickv.redis.internal.acl.Access;
 import io.elastickv.redis.internal.acl.User;
 import org.jspecify.annotations.Nullable;
 
-/** Holds commands against the rules of a user; the refusals are in the words of Redis 7.0. */
+/** Checks commands against a user's ACL rules. The error replies use the wording of Redis 7.0. */
 public final class Permissions {
 
     private Permissions() {}
 
     /**
-     * Lets a command pass that the client may send.
+     * Checks that the client may run the command with these arguments.
      *
-     * @throws CommandException with {@code NOAUTH} or {@code NOPERM} otherwise
+     * @throws CommandException with {@code NOAUTH} or {@code NOPERM} if the command is not allowed
      */
     public static void check(ClientState client, CommandSpec spec, byte[][] arguments) {
         User user = client.user();
@@ -32,12 +32,15 @@ public final class Permissions {
         }
     }
 
-    /** What needs no password needs no permission, or a client could not become another user. */
+    /**
+     * Returns whether the user may run the command. Commands that need no authentication are always allowed, because a
+     * client could otherwise not switch to another user.
+     */
     static boolean mayRun(User user, CommandSpec spec) {
         return user.mayRun(spec.fullName(), () -> CommandDescriptions.categories(spec)) || spec.withoutPassword();
     }
 
-    /** The first key that the user may not use in this way; null if there is none. */
+    /** Returns the first key that the user may not access as the command requires, or null if all keys are allowed. */
     static byte @Nullable [] forbiddenKey(User user, CommandSpec spec, byte[][] arguments) {
         for (CommandSpec.Keys part : spec.keys()) {
             String flags = part.flagsFor(arguments);

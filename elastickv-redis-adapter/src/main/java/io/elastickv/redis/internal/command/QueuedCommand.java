@@ -5,11 +5,14 @@ import io.elastickv.api.Bytes;
 import io.elastickv.redis.internal.resp.Reply;
 import org.jspecify.annotations.Nullable;
 
-/** A command of a transaction; it may be run several times, each time on another view of the store. */
-@SuppressWarnings("ArrayRecordComponent") // Commands are not compared.
+/**
+ * A command queued in a transaction. The command may run several times, each time against a different view of the
+ * store.
+ */
+@SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
 record QueuedCommand(CommandSpec spec, byte[][] arguments, Bytes[] keys) {
 
-    /** Runs the command, which must not wait for anything. */
+    /** Runs the command and returns its reply. The handler must reply synchronously. */
     Reply run(ClientState client, AsyncKeyValueStore store) {
         Run run = new Run(arguments, client, store);
         try {
@@ -19,7 +22,7 @@ record QueuedCommand(CommandSpec spec, byte[][] arguments, Bytes[] keys) {
         }
         Reply reply = run.reply;
         if (reply == null) {
-            throw new IllegalStateException(spec.fullName() + " has no reply at once");
+            throw new IllegalStateException(spec.fullName() + " did not reply synchronously in a transaction");
         }
         return reply;
     }

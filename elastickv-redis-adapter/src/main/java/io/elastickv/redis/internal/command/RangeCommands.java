@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** Reading and writing parts of values. */
+/** Implements the commands that read or write part of a value, such as {@code GETRANGE} and {@code APPEND}. */
 final class RangeCommands {
 
     private static final byte[] NOTHING = new byte[0];
@@ -82,7 +82,10 @@ final class RangeCommands {
         });
     }
 
-    /** Replaces the value, empty if there is none, and replies with its new length; the expiry stays. */
+    /**
+     * Replaces a key's value with the result of {@code function} and replies with the new length. A missing key counts
+     * as an empty value. The expiry is kept.
+     */
     private void change(Call call, UnaryOperator<byte[]> function) {
         Bytes key = call.bytes(1);
         call.reply(retry.untilDone(
@@ -112,7 +115,7 @@ final class RangeCommands {
         });
     }
 
-    /** From {@code start} to {@code end}, both included; negative positions count from the end. */
+    /** Returns the bytes from {@code start} to {@code end}, inclusive. Negative positions count from the end. */
     static byte[] slice(byte[] value, long start, long end) {
         if (start < 0 && end < 0 && start > end) {
             return NOTHING;

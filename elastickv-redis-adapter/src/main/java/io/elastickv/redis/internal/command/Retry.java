@@ -15,35 +15,35 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Read, compute, write if nothing changed in between; again if something did, until the deadline. Calls of this adapter
- * for one key of a store take turns, so that they only ever conflict with those of other nodes. Thread-safe.
+ * Runs optimistic read-modify-write operations and retries them after a conflict until a deadline. Operations of this
+ * adapter on the same key of the same store run one at a time, so they do not conflict with each other. Thread-safe.
  */
 final class Retry {
 
-    private record Place(AsyncKeyValueStore store, Bytes key) {}
+    private record StoreKey(AsyncKeyValueStore store, Bytes key) {}
 
     private final Duration timeout;
 
-    /** The calls for each key: the first one has its turn. */
-    private final ConcurrentMap<Place, Queue<Supplier<CompletableFuture<?>>>> lines = new ConcurrentHashMap<>();
+    /** The queue of operations for each key. The operation at the head of a queue is running. */
+    private final ConcurrentMap<StoreKey, Queue<Supplier<CompletableFuture<?>>>> queues = new ConcurrentHashMap<>();
 
-    /** Gives up on a call after {@code timeout}. */
+    /** Creates an instance that stops retrying an operation after {@code timeout}. */
     Retry(Duration timeout) {
         this.timeout = timeout;
     }
 
     /**
-     * Runs {@code attempt} until it gives a result.
+     * Runs {@code attempt} until it returns a result.
      *
-     * @param store what the attempts work on
-     * @param key the key that is changed
-     * @param attempt gives an empty result if the key was changed between its read and its write; it then had no effect
+     * @param store the store that the attempts operate on
+     * @param key the key that the attempts modify
+     * @param attempt returns an empty result, and has no effect, if the key changed between its read and its write
      */
     <T> CompletableFuture<T> untilDone(
             AsyncKeyValueStore store, Bytes key, Supplier<CompletableFuture<Optional<T>>> attempt) {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
         CompletableFuture<T> result = new CompletableFuture<>();
-        Supplier<CompletableFuture<?>> turn = () -> {
+        Supplier<CompletableFuture<?>> operation = () -> {
             CompletableFuture<T> attempts = attempt(attempt, deadlineNanos);
             Futures.whenDone(attempts, (value, failure) -> {
                 if (failure == null) {
@@ -54,48 +54,53 @@ final class Retry {
             });
             return attempts;
         };
-        Place place = new Place(store, key);
+        StoreKey storeKey = new StoreKey(store, key);
         boolean[] first = new boolean[1];
-        lines.compute(place, (same, before) -> {
-            Queue<Supplier<CompletableFuture<?>>> line = before == null ? new ArrayDeque<>() : before;
-            first[0] = line.isEmpty();
-            line.add(turn);
-            return line;
+        queues.compute(storeKey, (same, before) -> {
+            Queue<Supplier<CompletableFuture<?>>> queue = before == null ? new ArrayDeque<>() : before;
+            first[0] = queue.isEmpty();
+            queue.add(operation);
+            return queue;
         });
         if (first[0]) {
-            takeTurns(place, turn);
+            runQueued(storeKey, operation);
         }
         return result;
     }
 
-    /** In a loop, as thousands may have waited for too long: each of them ends at once. */
-    private void takeTurns(Place place, @Nullable Supplier<CompletableFuture<?>> first) {
-        Supplier<CompletableFuture<?>> turn = first;
-        while (turn != null) {
-            CompletableFuture<?> end = turn.get();
+    /**
+     * Runs the queued operations for a key. Uses a loop instead of recursion, because thousands of queued operations
+     * may have timed out and complete immediately.
+     */
+    private void runQueued(StoreKey storeKey, @Nullable Supplier<CompletableFuture<?>> first) {
+        Supplier<CompletableFuture<?>> operation = first;
+        while (operation != null) {
+            CompletableFuture<?> end = operation.get();
             if (!end.isDone()) {
-                Futures.whenDone(end, (value, failure) -> takeTurns(place, next(place)));
+                Futures.whenDone(end, (value, failure) -> runQueued(storeKey, next(storeKey)));
                 return;
             }
-            turn = next(place);
+            operation = next(storeKey);
         }
     }
 
-    /** Ends a turn; whose is next, or null if nobody waits. */
-    private @Nullable Supplier<CompletableFuture<?>> next(Place place) {
+    /**
+     * Removes the completed operation from a key's queue and returns the next operation, or null if the queue is empty.
+     */
+    private @Nullable Supplier<CompletableFuture<?>> next(StoreKey storeKey) {
         List<Supplier<CompletableFuture<?>>> next = new ArrayList<>(1);
-        lines.computeIfPresent(place, (same, line) -> {
-            line.remove();
-            if (line.isEmpty()) {
+        queues.computeIfPresent(storeKey, (same, queue) -> {
+            queue.remove();
+            if (queue.isEmpty()) {
                 return null;
             }
-            next.add(line.element());
-            return line;
+            next.add(queue.element());
+            return queue;
         });
         return next.isEmpty() ? null : next.get(0);
     }
 
-    /** Runs {@code attempt}, which changes nothing and so waits for no turn, until it gives a result. */
+    /** Runs a read-only {@code attempt} until it returns a result. Read-only attempts are not queued. */
     <T> CompletableFuture<T> untilDone(Supplier<CompletableFuture<Optional<T>>> attempt) {
         return attempt(attempt, System.nanoTime() + timeout.toNanos());
     }
@@ -109,7 +114,7 @@ final class Retry {
         CompletableFuture<Optional<T>> one;
         try {
             one = attempt.get();
-        } catch (RuntimeException | Error e) { // the next one must have its turn
+        } catch (RuntimeException | Error e) { // The next queued operation must still run.
             return CompletableFuture.failedFuture(e);
         }
         return one.thenCompose(result ->

@@ -18,15 +18,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Commands on all keys. */
+/** Implements the commands that operate on all keys, such as {@code SCAN}, {@code DBSIZE} and {@code FLUSHALL}. */
 final class ScanCommands {
 
-    /** The most keys that the store returns at once. */
+    /** The maximum number of keys that the store returns in one page. */
     private static final int PAGE = 10_000;
 
     private static final int DEFAULT_COUNT = 10;
 
-    /** A call of SCAN may read so many pages, and one more for each full page asked for. */
+    /**
+     * The number of pages that one {@code SCAN} may read, plus one page for each full page that {@code COUNT} requests.
+     */
     private static final int MIN_PAGES = 64;
 
     private static final Pattern CURSOR = Pattern.compile("[+-]?[0-9]{1,40}");
@@ -38,7 +40,7 @@ final class ScanCommands {
                 .tips("nondeterministic_output request_policy:special")
                 .since("2.8.0")
                 .complexity("O(1) for every call. O(N) for a complete iteration, N being the number of keys.")
-                .doc("Returns some keys and where to go on.", "cursor [MATCH pattern] [COUNT count] [TYPE type]")
+                .doc("Returns a page of keys and the next cursor.", "cursor [MATCH pattern] [COUNT count] [TYPE type]")
                 .alone()
                 .does(this::scan);
         table.add("keys", 2)
@@ -53,7 +55,7 @@ final class ScanCommands {
                 .flags("readonly")
                 .categories("keyspace read")
                 .tips("request_policy:all_shards nondeterministic_output")
-                .doc("Returns some key.", "")
+                .doc("Returns a random key.", "")
                 .alone()
                 .does(call -> call.reply(
                         call.store().randomKey(),
@@ -66,8 +68,8 @@ final class ScanCommands {
                 .doc("Counts the keys of the whole cluster.", "")
                 .alone()
                 .does(call -> call.reply(call.store().size(), Reply::integer));
-        flush(table, "flushall", "Deletes everything.");
-        flush(table, "flushdb", "Deletes everything: there is one database.");
+        flush(table, "flushall", "Deletes all keys.");
+        flush(table, "flushdb", "Deletes all keys, because there is only one database.");
     }
 
     private void flush(CommandTable table, String name, String summary) {
@@ -129,9 +131,9 @@ final class ScanCommands {
     }
 
     /**
-     * Reads pages until {@code count} keys were looked at, and collects those that match. The store's pages end with
-     * each shard: some more are read, so that a few keys on many shards come with one call, as clients of Redis are
-     * used to.
+     * Reads pages until {@code count} keys have been examined, and collects the matching keys. A page of the store ends
+     * at a shard boundary. Reading several pages lets one {@code SCAN} return a few keys that are spread over many
+     * shards, as Redis clients expect.
      */
     private CompletableFuture<ScanCursor> pages(
             AsyncKeyValueStore store,
@@ -162,7 +164,10 @@ final class ScanCommands {
         }
     }
 
-    /** As strtoul reads it: nothing is zero, and a minus sign is taken modulo 2^64. */
+    /**
+     * Parses a cursor like {@code strtoul}: an empty string is zero, and a negative number wraps modulo 2^64. Returns
+     * an empty result for a cursor beyond the end of every scan.
+     */
     private static Optional<ScanCursor> cursor(byte[] bytes) {
         String text = new String(bytes, ISO_8859_1);
         if (text.isEmpty()) {
@@ -175,7 +180,7 @@ final class ScanCommands {
         if (value.abs().bitLength() > Long.SIZE) {
             throw new CommandException("ERR invalid cursor");
         }
-        // No scan of this store gives a cursor beyond a signed long: there is nothing after it.
+        // The store's cursors fit in a signed long, so no keys follow a larger cursor.
         return value.signum() < 0 || value.bitLength() >= Long.SIZE
                 ? Optional.empty()
                 : Optional.of(new ScanCursor(value.longValueExact()));

@@ -6,8 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Scripts and functions: there are none, and so they are listed, looked for and forgotten. Those who want to run one
- * are told what is there instead.
+ * Implements {@code SCRIPT} and {@code FUNCTION} for a server that has no scripts or functions. Commands that list,
+ * look up or flush scripts behave as on an empty server. Commands that load or run a script fail with an error that
+ * suggests transactions instead.
  */
 final class ScriptCommands {
 
@@ -29,11 +30,12 @@ final class ScriptCommands {
                 "function|load",
                 "function|restore",
                 "function|dump");
-        CommandSpec script = container(table, "script", "2.6.0", "Tells of scripts: there are none.");
-        sub(script, "exists", -3, "noscript", "2.6.0", "Tells whether scripts are known: none is.", "sha1 [sha1 ...]")
+        CommandSpec script =
+                container(table, "script", "2.6.0", "Manages scripts, which this server does not support.");
+        sub(script, "exists", -3, "noscript", "2.6.0", "Reports that none of the scripts exists.", "sha1 [sha1 ...]")
                 .tips("request_policy:all_shards response_policy:agg_logical_and")
                 .does(ScriptCommands::exists);
-        sub(script, "flush", -2, "noscript", "2.6.0", "Accepted: there are no scripts.", "[ASYNC|SYNC]")
+        sub(script, "flush", -2, "noscript", "2.6.0", "Has no effect: there are no scripts.", "[ASYNC|SYNC]")
                 .tips("request_policy:all_nodes response_policy:all_succeeded")
                 .does(call -> flush(call, "ERR SCRIPT FLUSH only support SYNC|ASYNC option"));
         sub(script, "kill", 2, "noscript allow_busy", "2.6.0", "Fails: no script is running.", "")
@@ -41,14 +43,22 @@ final class ScriptCommands {
                 .does(ScriptCommands::kill);
         sub(script, "help", 2, "loading stale", "5.0.0", "Lists the subcommands.", "")
                 .does(call -> call.reply(Help.reply("SCRIPT", SCRIPT_HELP)));
-        CommandSpec function = container(table, "function", "7.0.0", "Tells of functions: there are none.");
-        sub(function, "list", -2, "noscript", "7.0.0", "Always empty.", "[LIBRARYNAME library-name-pattern] [WITHCODE]")
+        CommandSpec function =
+                container(table, "function", "7.0.0", "Manages functions, which this server does not support.");
+        sub(
+                        function,
+                        "list",
+                        -2,
+                        "noscript",
+                        "7.0.0",
+                        "Always returns an empty list.",
+                        "[LIBRARYNAME library-name-pattern] [WITHCODE]")
                 .tips("nondeterministic_output_order")
                 .does(ScriptCommands::list);
-        sub(function, "stats", 2, "noscript allow_busy", "7.0.0", "Tells that there are no functions.", "")
+        sub(function, "stats", 2, "noscript allow_busy", "7.0.0", "Reports that there are no functions.", "")
                 .tips("nondeterministic_output request_policy:all_shards response_policy:special")
                 .does(call -> call.reply(Reply.map("running_script", Replies.NULL, "engines", NO_FUNCTIONS)));
-        sub(function, "flush", -2, "write noscript", "7.0.0", "Accepted: there are no functions.", "[ASYNC|SYNC]")
+        sub(function, "flush", -2, "write noscript", "7.0.0", "Has no effect: there are no functions.", "[ASYNC|SYNC]")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
                 .does(ScriptCommands::flushFunctions);
         sub(function, "delete", 3, "write noscript", "7.0.0", "Fails: there are no libraries.", "library-name")
@@ -67,7 +77,7 @@ final class ScriptCommands {
             "EXISTS <sha1> [<sha1> ...]",
             "    Return information about the existence of the scripts: there are none.",
             "FLUSH [ASYNC|SYNC]",
-            "    Accepted: there are no scripts.",
+            "    Has no effect: there are no scripts.",
             "KILL",
             "    Fails: no script is running.");
 
@@ -75,11 +85,11 @@ final class ScriptCommands {
             "DELETE <LIBRARY NAME>",
             "    Fails: there are no libraries.",
             "FLUSH [ASYNC|SYNC]",
-            "    Accepted: there are no functions.",
+            "    Has no effect: there are no functions.",
             "KILL",
             "    Fails: no function is running.",
             "LIST [LIBRARYNAME PATTERN] [WITHCODE]",
-            "    Always empty.",
+            "    Always returns an empty list.",
             "STATS",
             "    Return the number of functions: 0.");
 

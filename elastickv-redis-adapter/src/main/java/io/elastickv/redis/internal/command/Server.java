@@ -9,78 +9,78 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What handlers need of the adapter that they work for. Thread-safe. */
+/** The adapter's settings and services that command handlers use. Thread-safe. */
 public interface Server {
 
     /**
-     * The name of the attribute under which nodes tell each other where their adapters listen. A client speaks to all
-     * nodes as it does to the first, so it must learn only of adapters of the same kind.
+     * Returns the name of the node attribute that publishes the address of a node's adapter. TLS and plaintext adapters
+     * use different attributes, because a client connects to all nodes in the same way as to the first node.
      */
     default String addressAttribute() {
         return tls() ? "redis.tls-address" : "redis.address";
     }
 
-    /** Whether the port speaks TLS. */
+    /** Returns whether the port uses TLS. */
     boolean tls();
 
-    /** Whether clients must show a certificate. */
+    /** Returns whether clients must present a certificate. */
     boolean clientCertificates();
 
-    /** The node behind the adapter. */
+    /** Returns the node that the adapter serves. */
     ElastickvNode node();
 
-    /** The limit on the time of a command, {@code Duration} of a call and of loops of calls. */
+    /** Returns the command timeout, which limits both a single store operation and a loop of retries. */
     Duration timeout();
 
-    /** The wall clock. */
+    /** Returns the wall clock. */
     InstantSource clock();
 
-    /** The host that the adapter is bound to and tells others. */
+    /** Returns the host that the adapter advertises to clients and other nodes. */
     String advertisedHost();
 
-    /** The port that the adapter is bound to. */
+    /** Returns the port that the adapter is bound to. */
     int port();
 
-    /** The port under which clients reach the adapter. */
+    /** Returns the port that the adapter advertises to clients and other nodes. */
     int advertisedPort();
 
-    /** The default user's password, as the builder got it; null for none. */
+    /** Returns the default user's password as it was passed to the builder, or null if none was set. */
     byte @Nullable [] password();
 
-    /** Who may connect. */
+    /** Returns the users that may connect. */
     Users users();
 
-    /** Tells the operator that a client was refused; {@code detail} must have nothing that may be a password. */
+    /** Logs a failed authentication. {@code detail} must not contain any text that could be a password. */
     void authenticationFailed(ClientState client, String detail);
 
-    /** Does what may block, and so must not be done on an event loop. */
+    /** Runs blocking work on a thread outside the event loops. */
     <T> CompletableFuture<T> offLoop(Supplier<T> work);
 
-    /** The most clients at a time. */
+    /** Returns the maximum number of connected clients. */
     int maxClients();
 
-    /** How much is kept for a client that does not read its replies. */
+    /** Returns the maximum number of bytes buffered for a client that does not read its replies. */
     long maxUnreadBytes();
 
-    /** How long a client that has more than that may read nothing. */
+    /** Returns how long a client that exceeds {@link #maxUnreadBytes()} may read nothing before it is disconnected. */
     Duration readPatience();
 
-    /** The longest string that a client may send. */
+    /** Returns the maximum length, in bytes, of a string that a client may send. */
     int maxStringBytes();
 
-    /** The clients connected now, oldest first. */
+    /** Returns the currently connected clients, oldest first. */
     Collection<ClientState> clients();
 
     /**
-     * Holds up the commands of all clients of this adapter for a while.
+     * Delays the commands of all clients of this adapter for the given time.
      *
-     * @param all whether also those that only read
+     * @param all true to delay all commands, false to delay only writes
      */
     void pause(long millis, boolean all);
 
-    /** Ends all pauses. */
+    /** Ends the current pause, if there is one. */
     void unpause();
 
-    /** Counters for {@code INFO}. */
+    /** Returns the counters that {@code INFO} reports. */
     Statistics statistics();
 }

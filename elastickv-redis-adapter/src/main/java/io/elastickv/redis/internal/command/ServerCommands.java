@@ -10,7 +10,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Commands about the server. */
+/** Implements {@code INFO}, {@code TIME} and {@code WAIT}. */
 final class ServerCommands {
 
     private static final Duration COUNT_TIMEOUT = Duration.ofSeconds(1);
@@ -39,7 +39,7 @@ final class ServerCommands {
                 .group("server")
                 .since("2.6.0")
                 .tips("nondeterministic_output")
-                .doc("Tells the time of this node's clock.", "")
+                .doc("Returns the time of this node's clock.", "")
                 .does(this::time);
         table.add("wait", 3)
                 .flags("noscript")
@@ -47,7 +47,9 @@ final class ServerCommands {
                 .group("generic")
                 .since("3.0.0")
                 .tips("request_policy:all_shards response_policy:agg_min")
-                .doc("Tells on how many replicas the connection's writes are for sure.", "numreplicas timeout")
+                .doc(
+                        "Returns the number of replicas that are guaranteed to have the connection's writes.",
+                        "numreplicas timeout")
                 .alone()
                 .inTransactions(true)
                 .does(this::await);
@@ -63,7 +65,7 @@ final class ServerCommands {
             return;
         }
         Duration timeout = server.timeout().compareTo(COUNT_TIMEOUT) < 0 ? server.timeout() : COUNT_TIMEOUT;
-        // Without a majority the rest of the text is wanted all the more.
+        // Counting the keys fails without a quorum. The other sections are especially useful then, so reply anyway.
         call.reply(
                 call.store().withTimeout(timeout).size().exceptionally(failure -> -1L),
                 keys -> Reply.verbatim(info.text(sections, keys)));
@@ -77,11 +79,12 @@ final class ServerCommands {
     }
 
     /**
-     * An acknowledged write is on a majority of its shard's replicas before its reply is sent, and all replies before
-     * this one were sent: so nothing is waited for. The leader does not count, as in Redis; the smallest shard decides.
+     * Implements {@code WAIT} without waiting. A write is on a majority of its shard's replicas before it is
+     * acknowledged, and all earlier commands have completed before this command runs. The reply is the guaranteed
+     * number of copies in the shard with the fewest replicas. As in Redis, the leader's copy is not counted.
      */
     private void await(Call call) {
-        call.integer(1); // as in Redis, any number
+        call.integer(1); // As in Redis, any integer is accepted.
         call.timeoutMillis(2);
         int sure = Integer.MAX_VALUE;
         for (ShardInfo shard : server.node().cluster().shards()) {

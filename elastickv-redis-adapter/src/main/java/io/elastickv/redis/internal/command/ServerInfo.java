@@ -9,7 +9,10 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** The text of {@code INFO}: sections of lines {@code name:value} as Redis has them, with what is known here. */
+/**
+ * Builds the reply of {@code INFO}, which consists of sections of {@code name:value} lines in Redis's format. Fields
+ * that do not apply to the adapter have constant values.
+ */
 final class ServerInfo {
 
     private static final List<String> SECTIONS = List.of(
@@ -27,7 +30,7 @@ final class ServerInfo {
             "cluster",
             "keyspace");
 
-    /** Told only when asked for. */
+    /** The sections that are included only on request. */
     private static final Set<String> EXTRA = Set.of("commandstats", "latencystats");
 
     private static final String NO_REPLICATION = "0".repeat(40);
@@ -52,7 +55,10 @@ final class ServerInfo {
                 || ((sections.isEmpty() || sections.contains("default")) && !EXTRA.contains(section));
     }
 
-    /** The sections asked for, the usual ones if none; {@code keys} is negative if unknown. */
+    /**
+     * Returns the requested sections, or the default sections if the list is empty. {@code keys} is the number of keys,
+     * or a negative value if the number is unknown.
+     */
     String text(List<String> sections, long keys) {
         StringBuilder text = new StringBuilder();
         for (String section : SECTIONS) {
@@ -328,8 +334,8 @@ final class ServerInfo {
     }
 
     /**
-     * Every node takes writes: towards clients each is a master. The others' adapters appear as its replicas' places
-     * do.
+     * Appends the replication section. Every node accepts writes, so every node reports itself as a master without
+     * replicas.
      */
     private void replication(StringBuilder text) {
         lines(
@@ -359,7 +365,10 @@ final class ServerInfo {
                 0);
     }
 
-    /** The whole process; the JVM does not tell the kernel's part. */
+    /**
+     * Appends the CPU section. The JVM does not report system time separately, so the CPU time of the whole process is
+     * reported as user time.
+     */
     private static void cpu(StringBuilder text) {
         long nanos = ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
                 ? Math.max(0, system.getProcessCpuTime())

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 
-/** The options of {@code SET} and {@code GETEX}, which share their grammar and its errors. */
+/** The options of {@code SET} and {@code GETEX}, which share their syntax and their error replies. */
 final class SetOptions {
 
     private enum Unit {
@@ -27,7 +27,7 @@ final class SetOptions {
 
     private SetOptions() {}
 
-    /** Parses the options of {@code SET} from the fourth argument on. */
+    /** Parses the options of {@code SET}, which start at the fourth argument. */
     static SetOptions ofSet(Call call) {
         SetOptions options = new SetOptions();
         for (int i = 3; i < call.size(); i++) {
@@ -46,7 +46,7 @@ final class SetOptions {
         return options;
     }
 
-    /** Parses the options of {@code GETEX} from the third argument on. */
+    /** Parses the options of {@code GETEX}, which start at the third argument. */
     static SetOptions ofGetEx(Call call) {
         SetOptions options = new SetOptions();
         for (int i = 2; i < call.size(); i++) {
@@ -62,7 +62,7 @@ final class SetOptions {
     private void time(Call call, int index) {
         for (Unit candidate : Unit.values()) {
             if (call.is(index, candidate.name().toLowerCase(java.util.Locale.ROOT))) {
-                // The same unit twice is allowed, as in Redis: the last one counts.
+                // As in Redis, the same unit may be given twice, and the last value wins.
                 if (index + 1 >= call.size() || keepTtl || persist || (timeIndex != 0 && unit != candidate)) {
                     break;
                 }
@@ -74,15 +74,15 @@ final class SetOptions {
         throw CommandException.syntax();
     }
 
-    /** Whether anything is said about the expiry. */
+    /** Returns whether the options set or remove the expiry. */
     boolean changesExpiry() {
         return persist || timeIndex != 0;
     }
 
     /**
-     * What becomes of the expiry.
+     * Returns the expiry that the options specify.
      *
-     * @throws CommandException if the time given is no integer or out of range
+     * @throws CommandException if the time is not an integer or is out of range
      */
     Expiry expiry(Call call, String command, InstantSource clock) {
         if (keepTtl) {
@@ -99,7 +99,10 @@ final class SetOptions {
                 clock);
     }
 
-    /** An expiry as commands that write a value give it: it must be positive and fit. */
+    /**
+     * Converts the time argument of a command that writes a value to an expiry. The time must be positive and must not
+     * overflow.
+     */
     static Expiry expiry(long time, boolean seconds, boolean absolute, String command, InstantSource clock) {
         if (time <= 0 || (seconds && time > Long.MAX_VALUE / 1000)) {
             throw invalidTime(command);

@@ -20,14 +20,15 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an {@code EXEC} has read of the store: of keys whose value no command needs only what {@code describe} tells, so
- * that large values can be watched, deleted and overwritten. Thread-safe.
+ * The data that an {@code EXEC} has read from the store. If no command needs the value of a key, only the key's
+ * metadata is read. Large values can therefore be watched, deleted and overwritten without being transferred.
+ * Thread-safe.
  */
 final class Snapshot {
 
     private static final int FAN_OUT = 64;
 
-    /** A key that exists; without its value if that was not read. */
+    /** A key that exists. {@code value} is null if only the metadata was read. */
     record Known(
             long version,
             int length,
@@ -43,37 +44,37 @@ final class Snapshot {
         }
     }
 
-    /** What commands have to know. Not thread-safe. */
-    static final class Wants {
+    /** The data that the commands of a transaction need from the store. Not thread-safe. */
+    static final class NeededReads {
 
         private final Set<Bytes> values = new LinkedHashSet<>();
         private final Set<Bytes> infos = new LinkedHashSet<>();
         private boolean time;
 
-        /** Whether the key exists, its version and its expiry. */
+        /** Requests a key's metadata: its existence, version and expiry. */
         void info(Bytes key) {
             if (!values.contains(key)) {
                 infos.add(key);
             }
         }
 
-        /** All of the key. */
+        /** Requests a key's value and metadata. */
         void value(Bytes key) {
             infos.remove(key);
             values.add(key);
         }
 
-        /** The time of the store. */
+        /** Requests the store's current time. */
         void time() {
             time = true;
         }
 
-        void add(Wants more) {
+        void add(NeededReads more) {
             more.values.forEach(this::value);
             more.infos.forEach(this::info);
         }
 
-        boolean wantsValues() {
+        boolean needsValues() {
             return !values.isEmpty();
         }
 
@@ -88,45 +89,49 @@ final class Snapshot {
     private long firstExpiryMillis = Long.MAX_VALUE;
     private int reads;
 
-    /** Whether the key was read. */
+    /** Returns whether the key has been read. */
     synchronized boolean has(Bytes key) {
         return keys.containsKey(key);
     }
 
-    /** The key as it was read; empty if it did not exist. */
+    /** Returns the key's state as it was read, or an empty result if the key did not exist. */
     synchronized Optional<Known> get(Bytes key) {
         return keys.getOrDefault(key, Optional.empty());
     }
 
-    /** The time of the store when it was read, if a key with an expiry has told it. */
+    /** Returns the store's time at the read, if the time could be derived from a key that has an expiry. */
     synchronized OptionalLong nowMillis() {
         return nowMillis;
     }
 
-    /** Whether the time can be read: only a key with an expiry tells it. */
-    synchronized boolean canTellTime() {
+    /** Returns whether the store's time can be determined, which requires a key that has an expiry. */
+    synchronized boolean canDeriveTime() {
         return expiring != null;
     }
 
-    /** Whether a time is later than the store's for sure: a key that expires no later than that existed. */
-    synchronized boolean isToCome(long millis) {
+    /**
+     * Returns whether a time was certainly in the future at the read. This is the case if a key that expires at or
+     * before that time still existed.
+     */
+    synchronized boolean isInFuture(long millis) {
         return millis >= firstExpiryMillis;
     }
 
-    /** Whether all is of one moment. */
-    synchronized boolean isOfOneMoment() {
+    /** Returns whether all data came from at most one read and is therefore a consistent snapshot. */
+    synchronized boolean isConsistent() {
         return reads <= 1;
     }
 
     /**
-     * Reads more.
+     * Reads the requested data from the store and adds it to this object.
      *
-     * @param atOnce whether keys are to be read at one moment, though that brings the values of all
-     * @return whether it has succeeded; false if a key has gone that was to tell the time
+     * @param atOnce whether to read all keys in one consistent read, even though that fetches all their values
+     * @return a future of false if the key needed to determine the store's time has been removed or has lost its
+     *     expiry, and otherwise of true
      */
-    CompletableFuture<Boolean> read(AsyncKeyValueStore store, Wants wants, boolean atOnce) {
-        Set<Bytes> whole = new LinkedHashSet<>(wants.values);
-        List<Bytes> described = new ArrayList<>(wants.infos);
+    CompletableFuture<Boolean> read(AsyncKeyValueStore store, NeededReads neededReads, boolean atOnce) {
+        Set<Bytes> whole = new LinkedHashSet<>(neededReads.values);
+        List<Bytes> described = new ArrayList<>(neededReads.infos);
         if (atOnce && whole.size() + described.size() > 1) {
             whole.addAll(described);
             described.clear();
@@ -135,10 +140,13 @@ final class Snapshot {
                 ? CompletableFuture.completedFuture(null)
                 : store.getAll(whole).thenAccept(found -> addValues(whole, found.values()));
         CompletableFuture<?> all = values.thenCombine(describe(store, described, this::addInfo), (one, other) -> true);
-        return wants.time ? all.thenCompose(done -> readTime(store)) : all.thenApply(done -> true);
+        return neededReads.time ? all.thenCompose(done -> readTime(store)) : all.thenApply(done -> true);
     }
 
-    /** Describes keys, not too many at the same time; {@code each} is called from any thread. */
+    /**
+     * Reads the metadata of keys with a bounded number of concurrent requests. {@code each} may be called from any
+     * thread.
+     */
     static CompletableFuture<?> describe(
             AsyncKeyValueStore store, List<Bytes> keys, BiConsumer<Bytes, Optional<KeyInfo>> each) {
         if (keys.isEmpty()) {
@@ -159,7 +167,7 @@ final class Snapshot {
         }
         return key == null
                 ? CompletableFuture.completedFuture(false)
-                : store.metadata(key).thenApply(found -> found.isPresent() && tellsTime(found.get()));
+                : store.metadata(key).thenApply(found -> found.isPresent() && deriveTime(found.get()));
     }
 
     private synchronized void addValues(Collection<Bytes> asked, Map<Bytes, VersionedValue> found) {
@@ -170,7 +178,7 @@ final class Snapshot {
     private synchronized void addInfo(Bytes key, Optional<KeyInfo> found) {
         reads++;
         put(key, found.map(Known::of));
-        found.ifPresent(this::tellsTime);
+        found.ifPresent(this::deriveTime);
     }
 
     private void put(Bytes key, Optional<Known> found) {
@@ -182,7 +190,7 @@ final class Snapshot {
         }
     }
 
-    private synchronized boolean tellsTime(KeyInfo info) {
+    private synchronized boolean deriveTime(KeyInfo info) {
         Optional<Duration> left = info.timeToLive();
         if (info.expiresAt().isEmpty() || left.isEmpty()) {
             return false;

@@ -7,37 +7,37 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counters for {@code INFO}. Thread-safe. */
+/** The counters that {@code INFO} reports. Thread-safe. */
 public final class Statistics {
 
-    /** Connections accepted. */
+    /** The number of accepted connections. */
     public final LongAdder connections = new LongAdder();
-    /** Connections refused because there were too many. */
+    /** The number of connections rejected because the client limit was reached. */
     public final LongAdder rejectedConnections = new LongAdder();
-    /** Commands carried out. */
+    /** The number of processed commands. */
     public final LongAdder commands = new LongAdder();
-    /** Replies that were errors, by their codes. */
+    /** The number of error replies for each error code. */
     private final ConcurrentMap<String, LongAdder> errors = new ConcurrentHashMap<>();
-    /** Bytes received. */
+    /** The number of bytes received. */
     public final LongAdder bytesIn = new LongAdder();
-    /** Bytes sent. */
+    /** The number of bytes sent. */
     public final LongAdder bytesOut = new LongAdder();
 
-    /** Counts a reply that is an error; its code is the first word. */
+    /** Counts an error reply under its error code, which is the first word of the reply. */
     public void error(Reply.Failure failure) {
         int end = failure.line().indexOf(' ');
         String code = end < 0 ? failure.line() : failure.line().substring(0, end);
         errors.computeIfAbsent(code, unused -> new LongAdder()).increment();
     }
 
-    /** How many errors had each code. */
+    /** Returns the number of error replies for each error code. */
     SortedMap<String, Long> errors() {
         SortedMap<String, Long> result = new TreeMap<>();
         errors.forEach((code, count) -> result.put(code, count.sum()));
         return result;
     }
 
-    /** Back to zero: {@code CONFIG RESETSTAT}. */
+    /** Resets all counters to zero for {@code CONFIG RESETSTAT}. */
     public void reset() {
         connections.reset();
         rejectedConnections.reset();

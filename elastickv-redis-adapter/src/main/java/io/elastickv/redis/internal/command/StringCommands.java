@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reading and writing whole values. */
+/** Implements the commands that read or write whole values, such as {@code GET}, {@code SET} and {@code MSET}. */
 final class StringCommands {
 
     private final Server server;
@@ -37,14 +37,14 @@ final class StringCommands {
         string(table, "set", -3, "write denyoom", "write string", "")
                 .key(1, 0, 1, "RW access update variable_flags", "RW and ACCESS due to the optional `GET` argument")
                 .doc(
-                        "Writes a key, in the way that the options say.",
+                        "Writes a key, optionally with a condition and an expiry.",
                         "key value [NX|XX] [GET] [EX seconds|PX milliseconds|EXAT unix-time-seconds"
                                 + "|PXAT unix-time-milliseconds|KEEPTTL]")
                 .mergesAll(call -> call.size() == 3 && call.raw(2).length <= Limits.MAX_VALUE_BYTES, this::setLast)
                 .does(this::set);
         string(table, "getdel", 2, "write fast", "write string", "RW access delete")
                 .since("6.2.0")
-                .doc("Deletes a key and returns what it had.", "key")
+                .doc("Deletes a key and returns its previous value.", "key")
                 .does(call -> call.reply(call.store().getAndDelete(call.bytes(1)), StringCommands::valueOrNull));
         string(table, "getex", -2, "write fast", "write string", "")
                 .key(1, 0, 1, "RW access update", "RW and UPDATE because it changes the TTL")
@@ -54,7 +54,7 @@ final class StringCommands {
                         "key [EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds|PERSIST]")
                 .does(this::getEx);
         string(table, "getset", 3, "write denyoom fast", "write string", "RW access update")
-                .doc("Writes a key and returns what it had.", "key value")
+                .doc("Writes a key and returns its previous value.", "key value")
                 .does(call ->
                         call.reply(call.store().getAndPut(call.bytes(1), value(call, 2)), StringCommands::valueOrNull));
         string(table, "setnx", 3, "write denyoom fast", "write string", "OW insert")
@@ -73,7 +73,7 @@ final class StringCommands {
                 .key(1, -1, 1, "RO access")
                 .tips("request_policy:multi_shard")
                 .complexity("O(N) where N is the number of keys to retrieve.")
-                .doc("Reads keys, also of several slots.", "key [key ...]")
+                .doc("Reads several keys, which may be in different slots.", "key [key ...]")
                 .does(this::mGet);
         string(table, "mset", -3, "write denyoom", "write string", "")
                 .key(1, -1, 2, "OW update")
@@ -81,7 +81,7 @@ final class StringCommands {
                 .since("1.0.1")
                 .tips("request_policy:multi_shard response_policy:all_succeeded")
                 .complexity("O(N) where N is the number of keys to set.")
-                .doc("Writes keys of one slot at once.", "key value [key value ...]")
+                .doc("Atomically writes keys of one slot.", "key value [key value ...]")
                 .does(this::mSet);
         string(table, "msetnx", -3, "write denyoom", "write string", "")
                 .key(1, -1, 2, "OW insert")
@@ -89,11 +89,14 @@ final class StringCommands {
                 .since("1.0.1")
                 .tips("request_policy:multi_shard response_policy:agg_min")
                 .complexity("O(N) where N is the number of keys to set.")
-                .doc("Writes keys of one slot at once if none of them exists.", "key value [key value ...]")
+                .doc("Atomically writes keys of one slot if none of them exists.", "key value [key value ...]")
                 .does(this::mSetNx);
     }
 
-    /** A command of one key, the first argument, if {@code keyFlags} is not empty. */
+    /**
+     * Adds a string command. Unless {@code keyFlags} is empty, the first argument is declared as the command's only
+     * key.
+     */
     static CommandSpec string(
             CommandTable table, String name, int arity, String flags, String categories, String keyFlags) {
         CommandSpec spec =
@@ -105,7 +108,7 @@ final class StringCommands {
         return found.isPresent() ? Reply.bulk(UnsafeBytes.array(found.get().value())) : Replies.NULL;
     }
 
-    /** An argument as a value, if it is not too long. */
+    /** Returns an argument as a value, and throws if the argument exceeds the maximum value size. */
     static Bytes value(Call call, int index) {
         checkLength(call.raw(index).length);
         return call.bytes(index);
@@ -182,7 +185,7 @@ final class StringCommands {
         try {
             expiry = options.expiry(call, "getex", server.clock());
         } catch (CommandException error) {
-            // As Redis: the time is looked at only if the key exists.
+            // As in Redis, an invalid time is an error only if the key exists.
             call.reply(call.store().metadata(key), found -> {
                 if (found.isPresent()) {
                     throw error;
@@ -236,7 +239,7 @@ final class StringCommands {
         call.reply(call.store().execute(batch.build()), result -> Reply.integer(result.applied()));
     }
 
-    /** Keys and values in turn; of a key given twice the last value counts. */
+    /** Parses alternating keys and values. If a key is given twice, its last value wins. */
     private static Map<Bytes, Bytes> entries(Call call, String command) {
         if (call.size() % 2 == 0) {
             throw CommandException.arity(command);

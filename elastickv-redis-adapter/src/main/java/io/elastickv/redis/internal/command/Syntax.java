@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the usual notation of a command's arguments into the structure that {@code COMMAND DOCS} has. Words in upper
- * case are tokens, others are names of arguments; {@code [ ]} is optional, {@code |} parts alternatives, {@code ( )}
- * groups, and {@code key [key ...]} means one or more.
+ * Converts the usual notation for a command's arguments to the structure that {@code COMMAND DOCS} returns. Upper-case
+ * words are literal tokens, and other words are argument names. {@code [ ]} marks optional arguments, {@code |}
+ * separates alternatives, {@code ( )} forms a group, and {@code key [key ...]} means one or more keys.
  */
 final class Syntax {
 
@@ -74,7 +74,7 @@ final class Syntax {
         }
     }
 
-    /** The structure of {@code text}. */
+    /** Parses {@code text} and returns its {@code COMMAND DOCS} structure. */
     static Reply arguments(String text, boolean hasKeys) {
         Syntax syntax = new Syntax(text, hasKeys);
         return syntax.replies(syntax.sequence());
@@ -154,7 +154,7 @@ final class Syntax {
         return inner.get(inner.size() - 1).name.equals("...");
     }
 
-    /** The last arguments become one that may be given several times. */
+    /** Replaces the last {@code count} arguments with a single repeatable argument. */
     private static void repeat(List<Argument> sequence, int count, int size) {
         List<Argument> repeated = sequence.subList(size - count, size);
         Argument argument = single(List.copyOf(repeated));

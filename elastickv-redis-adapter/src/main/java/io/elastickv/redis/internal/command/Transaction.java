@@ -14,14 +14,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@code EXEC}. What the commands need to know is read, they run one after the other on an {@link Overlay} of that,
- * and what they have written is applied in one step, if the keys that were looked at have not changed since; if they
- * have, all of it begins again. So the transaction takes effect at one moment, and its replies are those of that
- * moment.
+ * Executes an {@code EXEC} with optimistic concurrency control. The transaction reads the data that its commands need
+ * and runs the commands in order against an {@link Overlay} of that data. It then commits the writes in one batch,
+ * provided that none of the keys it read has changed. After a conflict, the transaction starts again. The transaction
+ * therefore takes effect atomically, and its replies reflect the state at that point.
  */
 public final class Transaction implements Handler {
 
-    /** Of the values that commands write, one after the other. Most of that is copying: a second's work at most. */
+    /**
+     * The limit on the total size of all value writes in one run. Most of the work is copying, which takes at most
+     * about a second at this limit.
+     */
     private static final long MAX_WRITTEN_BYTES = 1L << 30;
 
     private static final String TOO_LARGE = "ERR transaction too large: replies of more than " + Reply.MAX_BYTES
@@ -34,18 +37,19 @@ public final class Transaction implements Handler {
     private final Server server;
     private final Retry retry;
     private final Bytes[] keys;
-    /** Of the commands without keys; the others' are filled in by each run. */
+    /** The replies of the commands without keys. Each run adds the other replies to a copy of this array. */
     private final Reply[] replies;
 
-    /** How long each command took in the last run. */
+    /** The duration of each command in the latest run. */
     private final long[] nanos;
 
     private final boolean writes;
-    /** What the commands are known to need, going by the runs so far; these follow one another. */
-    private final Snapshot.Wants wants = new Snapshot.Wants();
+    /** The data that earlier runs have shown the commands to need. Runs never overlap, so no lock is required. */
+    private final Snapshot.NeededReads neededReads = new Snapshot.NeededReads();
 
     /**
-     * Runs the commands without keys, which concern the connection and the adapter only: on the event loop, and once.
+     * Creates the transaction and runs its commands that have no keys. These commands affect only the connection and
+     * the adapter, so they run once, on the event loop.
      */
     Transaction(List<QueuedCommand> commands, Watches watches, long bytes, Call exec, Server server, Retry retry) {
         this.commands = commands;
@@ -71,12 +75,12 @@ public final class Transaction implements Handler {
         }
     }
 
-    /** All keys that it has to do with, each once. */
+    /** Returns the distinct keys that the transaction watches or accesses. */
     public Bytes[] keys() {
         return keys;
     }
 
-    /** The memory that its commands hold. */
+    /** Returns the memory, in bytes, that the queued commands occupy. */
     public long bytes() {
         return bytes;
     }
@@ -90,16 +94,18 @@ public final class Transaction implements Handler {
         if (keys.length == 0) {
             return CompletableFuture.completedFuture(Reply.array(replies));
         }
-        // Often nothing needs to be known: SET, SETEX and MSET go without reading, and never conflict.
+        // Try without reading first. SET, SETEX and MSET need no existing data, so they never conflict.
         Snapshot nothing = new Snapshot();
         Overlay blind = new Overlay(nothing, server.clock().millis(), Multi.MAX_BYTES);
         Reply reply = run(blind);
-        watches.keys().forEach(wants::info);
-        wants.add(blind.wants());
-        if (reply == null && wants.isEmpty()) {
-            wants.info(keys[0]); // It is too much for an event loop: what follows a reading is not done there.
+        watches.keys().forEach(neededReads::info);
+        neededReads.add(blind.neededReads());
+        if (reply == null && neededReads.isEmpty()) {
+            // The transaction is too large to run on the event loop. Force a read, because the run after a read happens
+            // on another thread.
+            neededReads.info(keys[0]);
         }
-        if (reply != null && wants.isEmpty()) {
+        if (reply != null && neededReads.isEmpty()) {
             return apply(store, nothing, blind, reply).thenApply(Optional::orElseThrow);
         }
         return writes
@@ -107,14 +113,16 @@ public final class Transaction implements Handler {
                 : retry.untilDone(() -> attempt(store));
     }
 
-    /** Gives an empty result if a key was changed between the reading and the writing. */
+    /** Makes one attempt. The result is empty if a key changed between the read and the commit. */
     private CompletableFuture<Optional<Reply>> attempt(AsyncKeyValueStore store) {
-        return read(store, new Snapshot(), wants);
+        return read(store, new Snapshot(), neededReads);
     }
 
-    private CompletableFuture<Optional<Reply>> read(AsyncKeyValueStore store, Snapshot snapshot, Snapshot.Wants more) {
-        // Without writes nothing finds out later whether what was read belongs together.
-        return snapshot.read(store, more, !writes && more.wantsValues()).thenCompose(done -> {
+    private CompletableFuture<Optional<Reply>> read(
+            AsyncKeyValueStore store, Snapshot snapshot, Snapshot.NeededReads more) {
+        // A read-only transaction has no commit that would validate its reads, so it reads its values in one consistent
+        // read.
+        return snapshot.read(store, more, !writes && more.needsValues()).thenCompose(done -> {
             if (!done) {
                 return CompletableFuture.completedFuture(Optional.<Reply>empty());
             }
@@ -124,9 +132,9 @@ public final class Transaction implements Handler {
             Overlay overlay = new Overlay(snapshot, server.clock().millis(), MAX_WRITTEN_BYTES);
             watches.keys().forEach(overlay::require);
             Reply reply = run(overlay);
-            if (!overlay.wants().isEmpty()) {
-                wants.add(overlay.wants());
-                return read(store, snapshot, overlay.wants());
+            if (!overlay.neededReads().isEmpty()) {
+                neededReads.add(overlay.neededReads());
+                return read(store, snapshot, overlay.neededReads());
             }
             if (reply == null) {
                 throw new CommandException(TOO_LARGE);
@@ -142,7 +150,10 @@ public final class Transaction implements Handler {
         return reply;
     }
 
-    /** Gives null if that was too much. */
+    /**
+     * Runs the commands against the overlay. Returns the array of replies, or null if the replies or the writes exceed
+     * their size limit.
+     */
     private @Nullable Reply run(Overlay overlay) {
         AsyncKeyValueStore view = new OverlayStore(overlay);
         Reply[] all = replies.clone();
@@ -174,12 +185,15 @@ public final class Transaction implements Handler {
         return reply;
     }
 
-    /** What wrote nothing took effect when the keys were read, if that was one moment. */
+    /**
+     * Commits the overlay. A transaction without writes needs no commit if its reads formed a consistent snapshot,
+     * because it took effect at the time of that snapshot.
+     */
     private static CompletableFuture<Optional<Reply>> apply(
             AsyncKeyValueStore store, Snapshot snapshot, Overlay overlay, Reply reply) {
         Batch batch = overlay.batch();
         return batch.actions().isEmpty()
-                        && (snapshot.isOfOneMoment() || batch.requirements().isEmpty())
+                        && (snapshot.isConsistent() || batch.requirements().isEmpty())
                 ? CompletableFuture.completedFuture(Optional.of(reply))
                 : store.execute(batch).thenApply(result -> result.applied() ? Optional.of(reply) : Optional.empty());
     }

@@ -4,7 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.redis.internal.resp.Replies;
 import java.util.List;
 
-/** Several commands as one. */
+/** Implements {@code MULTI}, {@code EXEC}, {@code DISCARD}, {@code WATCH} and {@code UNWATCH}. */
 final class TransactionCommands {
 
     private static final String FLAGS = "noscript loading stale fast allow_busy";
@@ -28,11 +28,11 @@ final class TransactionCommands {
         transaction(table, "exec", 1, "noscript loading stale skip_slowlog")
                 .since("1.2.0")
                 .complexity("Depends on commands in the transaction")
-                .doc("Runs the commands since MULTI as one.", "")
+                .doc("Atomically runs the commands queued since MULTI.", "")
                 .onArrival(call -> call.client().multi().exec(call, server, retry));
         transaction(table, "discard", 1, FLAGS)
                 .complexity("O(N), when N is the number of queued commands")
-                .doc("Forgets the commands since MULTI.", "")
+                .doc("Discards the commands queued since MULTI.", "")
                 .does(call -> {
                     if (call.client().multi().size() < 0) {
                         throw new CommandException("ERR DISCARD without MULTI");
@@ -45,7 +45,7 @@ final class TransactionCommands {
                 .sharingASlot()
                 .since("2.2.0")
                 .complexity("O(1) for every key.")
-                .doc("Lets the next EXEC do nothing if one of these keys has changed by then.", "key [key ...]");
+                .doc("Makes the next EXEC abort if any of these keys changes first.", "key [key ...]");
         watch.onArrival(call -> {
             List<Bytes> keys = List.of(watch.keysOf(call));
             Watches watches = call.client().multi().watch(keys);
@@ -53,7 +53,7 @@ final class TransactionCommands {
         });
         transaction(table, "unwatch", 1, FLAGS)
                 .since("2.2.0")
-                .doc("Forgets the watched keys.", "")
+                .doc("Stops watching all keys.", "")
                 .does(call -> {
                     call.client().multi().unwatch();
                     call.reply(Replies.OK);

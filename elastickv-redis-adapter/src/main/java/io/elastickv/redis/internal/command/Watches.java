@@ -13,12 +13,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * The keys that a connection watches, with what they were then. Keys are added on the connection's event loop when
- * {@code WATCH} arrives; what they were is added from any thread before its reply.
+ * The keys that a connection watches, with the state that each key had at the time of its {@code WATCH}. Keys are added
+ * on the connection's event loop when {@code WATCH} arrives. Their state is recorded from any thread before
+ * {@code WATCH} replies.
  */
 final class Watches {
 
-    /** Of a key that did not exist the version is 0. */
+    /** The observed state of a key. The version is 0 if the key did not exist. */
     private record Seen(long version, Optional<Instant> expiresAt) {
 
         static final Seen NOTHING = new Seen(0, Optional.empty());
@@ -31,20 +32,23 @@ final class Watches {
         keys.addAll(more);
     }
 
-    /** All of them. */
+    /** Returns all watched keys. */
     Collection<Bytes> keys() {
         return keys;
     }
 
-    /** Reads keys; of one that is watched already the first reading counts. */
+    /**
+     * Reads and records the state of the given keys. A key that is already watched keeps the state that was recorded
+     * first.
+     */
     CompletableFuture<?> read(AsyncKeyValueStore store, List<Bytes> which) {
         return Snapshot.describe(
                 store, which, (key, found) -> seen.putIfAbsent(key, seen(found.map(Snapshot.Known::of))));
     }
 
     /**
-     * Whether a key is not what it was when it was first watched; {@code now} has all of them. Of a key whose
-     * {@code WATCH} failed nothing is known: it may have changed.
+     * Returns whether any key has changed since it was first watched. {@code now} must contain all watched keys. A key
+     * whose {@code WATCH} failed has no recorded state and counts as changed.
      */
     boolean changed(Snapshot now) {
         return keys.stream().anyMatch(key -> !seen(now.get(key)).equals(seen.get(key)));

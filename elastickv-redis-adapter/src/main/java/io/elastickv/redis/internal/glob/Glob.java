@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Patterns as in {@code KEYS}: {@code ? * [abc] [^a] [a-z] \x}, byte by byte. Matching takes at most the product of
- * both lengths: after a mismatch only the last star is tried again, as in the classic wildcard algorithm (R.
- * Kirschner's backtracking to the last star). Immutable.
+ * A glob pattern as used by {@code KEYS}, which supports {@code ? * [abc] [^a] [a-z] \x} and matches byte by byte.
+ * After a mismatch, the matcher backtracks only to the last star, as in the classic wildcard algorithm (R. Kirschner).
+ * Matching therefore takes time at most proportional to the pattern length times the text length. Immutable.
  */
 public final class Glob {
 
@@ -15,8 +15,8 @@ public final class Glob {
     private static final int ONE = 2;
     private static final int CLASS = 3;
 
-    /** One element of the pattern; {@code set} holds 256 bits for a class. */
-    @SuppressWarnings("ArrayRecordComponent") // Not compared.
+    /** One element of the pattern. For a character class, {@code set} has one bit for each of the 256 byte values. */
+    @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
     private record Element(int kind, byte literal, long[] set) {
         boolean matches(byte b) {
             return switch (kind) {
@@ -35,7 +35,7 @@ public final class Glob {
         this.elements = elements;
     }
 
-    /** Reads a pattern; every sequence of bytes is one. */
+    /** Parses a pattern. Every byte sequence is a valid pattern. */
     public static Glob of(byte[] pattern, boolean ignoreCase) {
         List<Element> elements = new ArrayList<>();
         int at = 0;
@@ -74,8 +74,8 @@ public final class Glob {
     }
 
     /**
-     * As Redis reads it: a class without its end goes to the end of the pattern; {@code [a-]} takes the end as a
-     * letter.
+     * Parses a character class as Redis does, and returns the position after the class. An unterminated class extends
+     * to the end of the pattern. In {@code [a-]}, the bracket is the end of a range and does not close the class.
      */
     private static int readClass(byte[] pattern, int from, long[] set, boolean ignoreCase) {
         int at = from;
@@ -121,7 +121,7 @@ public final class Glob {
         }
     }
 
-    /** Whether the whole of {@code text} matches. */
+    /** Returns whether the pattern matches all of {@code text}. */
     public boolean matches(byte[] text) {
         int at = 0;
         int element = 0;
@@ -147,7 +147,7 @@ public final class Glob {
         return element == elements.length;
     }
 
-    /** Whether everything matches. */
+    /** Returns whether the pattern matches every possible text. */
     public boolean matchesAll() {
         return elements.length == 1 && elements[0].kind == STAR;
     }

@@ -1,4 +1,4 @@
-/** Redis' patterns, which both commands and the rules of users have. */
+/** Redis's glob patterns, which are used by commands and by ACL rules. */
 @NullMarked
 package io.elastickv.redis.internal.glob;
 

@@ -6,15 +6,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a line into words by the rules of Redis' inline commands: words are parted by white space; in double quotes
- * {@code \n \r \t \b \a \xHH} and any other escaped character are known, in single quotes only {@code \'}; a closing
- * quote must be followed by white space.
+ * Splits a line into words according to the rules of Redis's inline commands. White space separates words. Double
+ * quotes support the escapes {@code \n \r \t \b \a \xHH}, and any other escaped character stands for itself. Single
+ * quotes support only the escape {@code \'}. A closing quote must be followed by white space or the end of the line.
  */
 final class InlineSplitter {
 
     private InlineSplitter() {}
 
-    /** The words; null if quotes are not balanced. */
+    /** Returns the words of the line, or null if the quotes are unbalanced. */
     static @Nullable List<byte[]> split(byte[] line, int length) {
         List<byte[]> words = new ArrayList<>();
         ByteArrayOutputStream word = new ByteArrayOutputStream();
@@ -23,7 +23,7 @@ final class InlineSplitter {
             while (at < length && isSpace(line[at])) {
                 at++;
             }
-            // A NUL ends a line: the original works on C strings.
+            // A NUL byte ends the line, because Redis parses C strings.
             if (at >= length || line[at] == 0) {
                 return words;
             }
@@ -44,7 +44,9 @@ final class InlineSplitter {
         }
     }
 
-    /** Reads up to and including the closing quote; returns the position after it, or -1 if there is none. */
+    /**
+     * Reads up to and including the closing quote. Returns the position after the quote, or -1 if the quote is missing.
+     */
     private static int doubleQuoted(byte[] line, int length, int from, ByteArrayOutputStream word) {
         int at = from;
         while (at < length && line[at] != 0) {

@@ -1,6 +1,9 @@
 package io.elastickv.redis.internal.resp;
 
-/** The client does not speak the protocol; it is told so and the connection ends. The message is Redis' text. */
+/**
+ * Thrown when a client violates the Redis protocol. The adapter sends the message, which uses Redis's wording, and
+ * closes the connection.
+ */
 public final class ProtocolException extends Exception {
 
     private static final long serialVersionUID = 1L;

@@ -2,7 +2,7 @@ package io.elastickv.redis.internal.resp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-/** The replies that are always the same. */
+/** Constant replies. */
 public final class Replies {
 
     /** {@code +OK}. */
@@ -15,13 +15,13 @@ public final class Replies {
     public static final Reply ZERO = new Reply.Encoded(":0\r\n".getBytes(UTF_8));
     /** The integer 1. */
     public static final Reply ONE = new Reply.Encoded(":1\r\n".getBytes(UTF_8));
-    /** No value: a null bulk string in RESP2. */
+    /** A missing value, written as a null bulk string in RESP2. */
     public static final Reply NULL = new Reply.Null(false);
-    /** No array: a null array in RESP2. */
+    /** A missing array, written as a null array in RESP2. */
     public static final Reply NULL_ARRAY = new Reply.Null(true);
-    /** An array without elements. */
+    /** An empty array. */
     public static final Reply EMPTY_ARRAY = new Reply.Encoded("*0\r\n".getBytes(UTF_8));
-    /** Nothing is sent. */
+    /** A placeholder that sends no bytes to the client. */
     public static final Reply NONE = new Reply.Encoded(new byte[0]);
 
     private Replies() {}

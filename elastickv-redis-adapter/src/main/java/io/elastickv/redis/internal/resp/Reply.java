@@ -6,51 +6,51 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An answer to a client, independent of the protocol's version: {@link ReplyWriter} writes it as RESP2 or RESP3. Arrays
- * of bytes pass to the reply and must not be changed afterwards. Immutable.
+ * A reply to a client, independent of the protocol version. {@link ReplyWriter} encodes a reply as RESP2 or RESP3. A
+ * reply takes ownership of the byte arrays passed to it, so the caller must not modify them afterwards. Immutable.
  */
 public sealed interface Reply {
 
     /**
-     * The most that the {@link #weight} of a reply made of several values may be; one value alone may be the largest
-     * there is.
+     * The maximum {@link #weight} of a reply that contains several values. A reply with a single value can hold the
+     * largest value that the store allows.
      */
     long MAX_BYTES = 64L << 20;
 
-    /** Bytes that are the same in every version of the protocol. */
-    @SuppressWarnings("ArrayRecordComponent") // Replies are not compared.
+    /** A pre-encoded reply whose bytes are the same in all protocol versions. */
+    @SuppressWarnings("ArrayRecordComponent") // Replies are never compared.
     record Encoded(byte[] bytes) implements Reply {}
 
     /** A status line. */
     record Simple(String line) implements Reply {}
 
-    /** An error line, code included; line breaks become spaces. */
+    /** An error line, including the error code. Line breaks are written as spaces. */
     record Failure(String line) implements Reply {}
 
     /** An integer. */
     record Int(long value) implements Reply {}
 
-    /** A string of bytes. */
+    /** A binary-safe bulk string. */
     @SuppressWarnings("ArrayRecordComponent")
     record Bulk(byte[] bytes) implements Reply {}
 
-    /** A text for humans: RESP3 marks it as such, in RESP2 it is a string of bytes. */
+    /** Human-readable text, written as a verbatim string in RESP3 and as a bulk string in RESP2. */
     @SuppressWarnings("ArrayRecordComponent")
     record Verbatim(byte[] bytes) implements Reply {}
 
-    /** A list. */
+    /** An array of replies. */
     record Array(List<Reply> items) implements Reply {}
 
-    /** A set: a list in RESP2. */
+    /** A set, written as an array in RESP2. */
     record Group(List<Reply> items) implements Reply {}
 
-    /** A map, keys and values in turn: a list in RESP2. */
+    /** A map, given as alternating keys and values and written as an array in RESP2. */
     record Dictionary(List<Reply> keysAndValues) implements Reply {}
 
-    /** Nothing; in RESP2 there are two forms of it. */
+    /** A null reply. In RESP2, {@code array} selects a null array instead of a null bulk string. */
     record Null(boolean array) implements Reply {}
 
-    /** An integer. */
+    /** Returns an integer reply. */
     static Reply integer(long value) {
         if (value == 0) {
             return Replies.ZERO;
@@ -58,47 +58,47 @@ public sealed interface Reply {
         return value == 1 ? Replies.ONE : new Int(value);
     }
 
-    /** 1 or 0. */
+    /** Returns the integer reply 1 for true and 0 for false. */
     static Reply integer(boolean value) {
         return value ? Replies.ONE : Replies.ZERO;
     }
 
-    /** A string of bytes. */
+    /** Returns a bulk string reply. */
     static Reply bulk(byte[] bytes) {
         return new Bulk(bytes);
     }
 
-    /** A text as a string of bytes. */
+    /** Returns a bulk string reply that contains the text in UTF-8. */
     static Reply bulk(String text) {
         return new Bulk(text.getBytes(UTF_8));
     }
 
-    /** A text for humans. */
+    /** Returns a reply of human-readable text. */
     static Reply verbatim(String text) {
         return new Verbatim(text.getBytes(UTF_8));
     }
 
-    /** A status line. */
+    /** Returns a status reply. */
     static Reply simple(String line) {
         return new Simple(line);
     }
 
-    /** An error; the line begins with its code. */
+    /** Returns an error reply. The line must start with the error code. */
     static Reply error(String line) {
         return new Failure(line);
     }
 
-    /** A list. */
+    /** Returns an array reply. */
     static Reply array(Reply... items) {
         return new Array(List.of(items));
     }
 
-    /** A list. */
+    /** Returns an array reply. */
     static Reply array(List<Reply> items) {
         return new Array(items);
     }
 
-    /** A map of names to values. */
+    /** Returns a map reply from alternating names and values. */
     static Reply map(Object... namesAndValues) {
         return new Dictionary(pairs(namesAndValues));
     }
@@ -117,7 +117,7 @@ public sealed interface Reply {
         return items;
     }
 
-    /** Roughly the bytes of memory that the reply holds. */
+    /** Returns the approximate memory, in bytes, that this reply occupies. */
     default long weight() {
         if (this instanceof Bulk bulk) {
             return 32L + bulk.bytes().length;

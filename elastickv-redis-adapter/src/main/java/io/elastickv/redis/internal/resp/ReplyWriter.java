@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes replies one after the other into buffers that are handed on when they are full or at {@link #flush()}. Large
- * strings are not copied. Not thread-safe.
+ * Encodes replies into buffers. A buffer is passed to a sink when the buffer is full or when {@link #flush()} is
+ * called. Large strings are passed on without copying. Not thread-safe.
  */
 public final class ReplyWriter {
 
@@ -24,7 +24,7 @@ public final class ReplyWriter {
     private final Consumer<ByteBuf> sink;
     private @Nullable ByteBuf buffer;
 
-    /** Hands full buffers, and their ownership, to {@code sink}. */
+    /** Creates a writer. {@code sink} takes ownership of each buffer that it receives. */
     public ReplyWriter(ByteBufAllocator allocator, Consumer<ByteBuf> sink) {
         this.allocator = allocator;
         this.sink = sink;
@@ -59,7 +59,7 @@ public final class ReplyWriter {
         }
     }
 
-    /** Hands on what was written. */
+    /** Passes the buffered bytes to the sink. */
     public void flush() {
         ByteBuf full = buffer;
         if (full != null) {
@@ -68,7 +68,7 @@ public final class ReplyWriter {
         }
     }
 
-    /** Releases what was written and not handed on. */
+    /** Releases the buffered bytes without passing them to the sink. */
     public void discard() {
         ByteBuf unsent = buffer;
         if (unsent != null) {
@@ -106,8 +106,8 @@ public final class ReplyWriter {
     }
 
     /**
-     * As Redis: line breaks inside a line would break the framing, so they become spaces. Latin-1 gives a client its
-     * own bytes back, whatever they mean.
+     * Writes a status or error line. As in Redis, line breaks become spaces, because they would break the framing. The
+     * line is encoded in Latin-1, so any bytes quoted from a request reach the client unchanged.
      */
     private void line(char type, String text) {
         byte[] bytes = text.getBytes(ISO_8859_1);

@@ -6,13 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes requests from a stream of bytes: arrays of strings, or lines ("inline commands"). Nothing is allocated for what
- * a client only announces: a string is read when all of it is there. The texts of the errors are those of Redis
- * (networking.c). Not thread-safe.
+ * Parses requests from a byte stream. A request is either an array of bulk strings or a line of text (an inline
+ * command). The parser does not allocate memory for a length that a client merely declares: it reads a string only
+ * after all of its bytes have arrived. The error messages match Redis's {@code networking.c}. Not thread-safe.
  */
 public final class RequestParser {
 
-    /** What a client may send at most. */
+    /** The size limits for a request. */
     public record Limits(int maxStringBytes, int maxArguments, long maxRequestBytes) {}
 
     private static final int MAX_LINE_BYTES = 64 * 1024;
@@ -24,7 +24,7 @@ public final class RequestParser {
     private final Limits limits;
     private boolean authenticated = true;
 
-    /** Whether an array is being read; then this many strings are missing. */
+    /** The number of strings still missing from the current array, or 0 if no array is being read. */
     private int missing;
 
     private int stringLength = -1;
@@ -32,12 +32,12 @@ public final class RequestParser {
     private int count;
     private long requestBytes;
 
-    /** A parser at the beginning of a stream. */
+    /** Creates a parser for a new stream. */
     public RequestParser(Limits limits) {
         this.limits = limits;
     }
 
-    /** Clients that have not given the password yet get narrower limits, as in Redis. */
+    /** Sets whether the client has authenticated. As in Redis, unauthenticated clients have lower size limits. */
     public void authenticated(boolean value) {
         authenticated = value;
     }
@@ -45,8 +45,8 @@ public final class RequestParser {
     /**
      * Reads the next request.
      *
-     * @param in where to read; what belongs to an incomplete request may be consumed or left
-     * @return the request, at least one argument; null if more bytes are needed
+     * @param in the received bytes; the parser may consume part of an incomplete request
+     * @return the request, which has at least one argument, or null if more bytes are needed
      */
     public byte @Nullable [][] next(ByteBuf in) throws ProtocolException {
         while (true) {
@@ -172,7 +172,10 @@ public final class RequestParser {
 
     private static final long NOT_A_NUMBER = Long.MIN_VALUE;
 
-    /** As strict as Redis' string2ll: no plus sign, no leading zeros, no spaces. Far beyond an int is enough. */
+    /**
+     * Parses a length as strictly as Redis's {@code string2ll}, which rejects a plus sign, leading zeros and spaces.
+     * Accepts at most 18 digits, which is far more than any valid length needs.
+     */
     private static long number(ByteBuf in, int from, int to) {
         int at = from;
         boolean negative = at < to && in.getByte(at) == '-';

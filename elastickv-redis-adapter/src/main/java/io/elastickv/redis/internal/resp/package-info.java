@@ -1,4 +1,7 @@
-/** The Redis protocol: requests from bytes, replies to bytes. Knows nothing of commands. */
+/**
+ * Parses requests and encodes replies in the Redis protocol (RESP). This package does not depend on individual
+ * commands.
+ */
 @NullMarked
 package io.elastickv.redis.internal.resp;
 

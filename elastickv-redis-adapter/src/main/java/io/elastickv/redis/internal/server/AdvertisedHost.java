@@ -8,12 +8,15 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
-/** Under which host clients are told to reach the adapter. */
+/** Chooses the host that the adapter advertises to clients. */
 final class AdvertisedHost {
 
     private AdvertisedHost() {}
 
-    /** As configured; else as bound; if that means every interface, the host under which the cluster knows the node. */
+    /**
+     * Returns the configured host if there is one, and otherwise the bind address. If the adapter is bound to all
+     * interfaces, returns the host of the node's cluster address, or the loopback address as a last resort.
+     */
     static String choose(@Nullable String configured, InetSocketAddress bound, ElastickvNode node) {
         if (configured != null) {
             return Address.withoutBrackets(configured);

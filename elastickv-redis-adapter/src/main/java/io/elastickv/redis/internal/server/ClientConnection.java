@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client's connection: bytes to commands, replies to bytes. When the pipeline is full, or the client does not take
- * its replies, nothing more is read, so that the client is slowed down by TCP and memory stays bounded.
+ * The Netty handler of one client connection, which decodes commands and encodes replies. The handler stops reading
+ * when the command pipeline is full or the client does not read its replies. TCP flow control then slows the client
+ * down, and memory use stays bounded.
  */
-@SuppressWarnings(
-        "FutureReturnValueIgnored") // A write or close that fails ends the connection, which is told otherwise.
+@SuppressWarnings("FutureReturnValueIgnored") // A failed write or close ends the connection, which Netty reports.
 final class ClientConnection extends ChannelInboundHandlerAdapter
         implements CommandPipeline.Connection, Session.Control {
 
@@ -40,18 +40,18 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     private @Nullable CommandPipeline pipeline;
     private @Nullable ReplyWriter writer;
     private @Nullable ByteBuf received;
-    /** A command that waits until {@code CLIENT PAUSE} is over; those after it are not read. */
+    /** The command that is waiting for {@code CLIENT PAUSE} to end. Later commands are not read in the meantime. */
     private byte @Nullable [][] held;
 
     private boolean parsing;
-    /** The client has sent all that it will, and may still wait for replies. */
+    /** Whether the client has shut down its output. The client may still be waiting for replies. */
     private boolean inputEnded;
-    /** Whether somebody looks after a client that does not read. */
-    private boolean watched;
+    /** Whether a check for a client that does not read its replies is scheduled. */
+    private boolean stallCheckScheduled;
 
     private long writableTimes;
 
-    private boolean gone;
+    private boolean disconnected;
 
     ClientConnection(RedisServer server) {
         this.server = server;
@@ -103,7 +103,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         parse();
     }
 
-    /** On the heap: of direct memory, which sockets read into, many containers have less than one large value. */
+    /**
+     * Appends received bytes to the unparsed input. The input accumulates on the heap, because in many containers the
+     * direct memory limit is smaller than one large value.
+     */
     private void append(ByteBuf before, ByteBuf in, ByteBufAllocator allocator) {
         try {
             ByteBuf all = before;
@@ -113,7 +116,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 received = all;
                 before.release();
             } else {
-                all.discardSomeReadBytes(); // or it would grow as long as no read ends with the end of a command
+                // Otherwise, the buffer would keep growing until a read happens to end at a command boundary.
+                all.discardSomeReadBytes();
             }
             all.writeBytes(in);
         } finally {
@@ -121,7 +125,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** Takes commands out of what was received until it is used up or the pipeline is full. */
+    /** Parses commands from the received bytes until the bytes are used up or the pipeline is full. */
     private void parse() {
         if (parsing) {
             return;
@@ -132,33 +136,35 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
             boolean more = true;
             while (more) {
                 more = takeCommands(commands);
-                // Replies that are ready at once make room again.
+                // Commands that complete immediately free up room in the pipeline.
                 commands.drain();
                 more &= received != null && held == null && !commands.closing() && !commands.full();
             }
         } finally {
             parsing = false;
         }
-        if (commands.closing() || (gone && held == null && !commands.full())) {
+        if (commands.closing() || (disconnected && held == null && !commands.full())) {
             releaseReceived();
         }
         if (inputEnded) {
             endAfterReplies(commands);
-        } else if (!gone) {
+        } else if (!disconnected) {
             boolean room = !commands.full() && held == null;
             Objects.requireNonNull(context).channel().config().setAutoRead(room || commands.closing());
             if (commands.full()) {
-                watchReader(commands);
+                scheduleStallCheck(commands);
             }
         }
     }
 
-    /** As {@code nc -N} and shell scripts do it. */
+    /**
+     * Handles a client that shuts down its output and then waits for replies, as {@code nc -N} and shell scripts do.
+     */
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
             inputEnded = true;
-            ctx.channel().config().setAutoRead(false); // the end would be read again and again
+            ctx.channel().config().setAutoRead(false); // Otherwise, Netty would read the end of the stream repeatedly.
             if (pipeline != null) {
                 endAfterReplies(pipeline);
             }
@@ -167,13 +173,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     }
 
     private void endAfterReplies(CommandPipeline commands) {
-        if (!gone && !commands.closing() && held == null && (received == null || !commands.full())) {
-            releaseReceived(); // at most a part of a command
+        if (!disconnected && !commands.closing() && held == null && (received == null || !commands.full())) {
+            releaseReceived(); // The remaining bytes are at most an incomplete command.
             commands.closeAfterReplies();
         }
     }
 
-    /** Returns whether it stopped because the pipeline is full. */
+    /** Submits the received commands to the pipeline. Returns true if parsing stopped because the pipeline is full. */
     private boolean takeCommands(CommandPipeline commands) {
         ByteBuf in = received;
         if (in == null) {
@@ -195,7 +201,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 commands.submit(request);
             }
         } catch (ProtocolException e) {
-            LOG.debug("Client {}: {}", Objects.requireNonNull(session).remoteAddress(), e.getMessage());
+            LOG.debug(
+                    "Redis client {} violated the protocol: {}",
+                    Objects.requireNonNull(session).remoteAddress(),
+                    e.getMessage());
             commands.abort("ERR Protocol error: " + e.getMessage());
         }
         if (!in.isReadable()) {
@@ -204,7 +213,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         return false;
     }
 
-    /** The command that waited comes to its turn, unless another pause has begun. */
+    /** Submits the command that was delayed by a pause, unless another pause has started. */
     private void endPause() {
         execute(() -> {
             byte @Nullable [][] request = held;
@@ -225,49 +234,52 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** Goes on reading if there is room again. */
+    /** Resumes reading if the pipeline has room again. */
     private void resume() {
         CommandPipeline commands = pipeline;
         if (commands == null || parsing || held != null) {
             return;
         }
         if (commands.full()) {
-            watchReader(commands);
+            scheduleStallCheck(commands);
             return;
         }
         if (received != null) {
             parse();
-        } else if (!gone && !inputEnded) {
+        } else if (!disconnected && !inputEnded) {
             Objects.requireNonNull(context).channel().config().setAutoRead(true);
         }
     }
 
     /**
-     * Many a client sends all that it has before it reads. If that is more than is kept for it, both sides would wait
-     * for ever.
+     * Schedules a check that disconnects the client if it reads no replies within the read timeout. Many clients send
+     * all their commands before they read. If the replies exceed the buffer limit, the client and the adapter would
+     * otherwise wait for each other forever.
      */
-    private void watchReader(CommandPipeline commands) {
+    private void scheduleStallCheck(CommandPipeline commands) {
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
-        if (watched || gone || ctx.channel().isWritable()) {
+        if (stallCheckScheduled || disconnected || ctx.channel().isWritable()) {
             return;
         }
-        watched = true;
+        stallCheckScheduled = true;
         List<Long> before = sent(ctx.channel());
         ScheduledFuture<?> unused = ctx.executor()
                 .schedule(
                         () -> {
-                            watched = false;
-                            if (gone || !commands.full() || ctx.channel().isWritable()) {
+                            stallCheckScheduled = false;
+                            if (disconnected
+                                    || !commands.full()
+                                    || ctx.channel().isWritable()) {
                                 return;
                             }
                             if (!sent(ctx.channel()).equals(before)) {
-                                watchReader(commands);
+                                scheduleStallCheck(commands);
                                 return;
                             }
                             LOG.warn(
-                                    "Client {} sends commands and has not read its replies for {}: connection closed. A"
-                                            + " pipeline whose replies have more than {} bytes must be read while it is"
-                                            + " sent, or needs a larger maxUnreadBytes.",
+                                    "Redis client {} has not read its replies for {}, so its connection was closed. If the "
+                                            + "replies to a pipeline exceed {} bytes, read them while sending the pipeline, or increase"
+                                            + " maxUnreadBytes.",
                                     Objects.requireNonNull(session).remoteAddress(),
                                     server.readPatience(),
                                     server.maxUnreadBytes());
@@ -278,8 +290,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     }
 
     /**
-     * Changes when the client reads, if by some hundred kilobytes at a time: how often it could be sent more, what is
-     * left, and how much of the first part went.
+     * Returns a progress marker that changes when the client reads, although possibly only after several hundred
+     * kilobytes. The marker consists of the number of writability changes, the pending bytes and the bytes sent of the
+     * first pending message.
      */
     private List<Long> sent(Channel channel) {
         ChannelOutboundBuffer out = channel.unsafe().outboundBuffer();
@@ -298,12 +311,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        gone = true;
+        disconnected = true;
         if (session != null) {
             server.remove(session);
         }
         if (pipeline != null && !pipeline.closing()) {
-            // What was received still counts: a client may send and leave without waiting.
+            // Execute the commands that were already received, because a client may disconnect without waiting for
+            // replies.
             pipeline.writeReplies();
             resume();
         }
@@ -318,9 +332,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         if (cause instanceof IOException) {
-            LOG.debug("Connection to a client lost: {}", cause.toString());
+            LOG.debug("Lost the connection to a Redis client: {}", cause.toString());
         } else {
-            LOG.error("Connection to a client failed", cause);
+            LOG.error("Closing the connection to a Redis client after an unexpected error", cause);
         }
         ctx.close();
     }
@@ -345,25 +359,25 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 resume();
             });
         } catch (java.util.concurrent.RejectedExecutionException e) {
-            LOG.debug("A command ended after the adapter was closed");
+            LOG.debug("Dropped the reply to a command that completed after the Redis adapter was closed");
         }
     }
 
     @Override
     public boolean writable() {
-        return gone || Objects.requireNonNull(context).channel().isWritable();
+        return disconnected || Objects.requireNonNull(context).channel().isWritable();
     }
 
     @Override
     public void write(Reply reply, boolean resp3) {
-        if (!gone) {
+        if (!disconnected) {
             Objects.requireNonNull(writer).write(reply, resp3);
         }
     }
 
     @Override
     public void flush() {
-        if (!gone) {
+        if (!disconnected) {
             Objects.requireNonNull(writer).flush();
             Objects.requireNonNull(context).flush();
         }

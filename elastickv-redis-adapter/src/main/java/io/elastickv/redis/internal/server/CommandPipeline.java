@@ -26,40 +26,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The commands of one connection. A command begins when those before it that have a key in common with it have ended; a
- * command on the whole store begins when all before it have ended, and those after it wait. So a client sees its
- * commands take effect in its order on each key, while commands on different keys are under way together. Neighbours on
- * the same key that can be one operation of the store become one. Replies leave in the order of the commands.
+ * Schedules the commands of one connection. A command starts after all earlier commands that share a key with it have
+ * completed. A command on the whole store starts after all earlier commands have completed, and later commands wait for
+ * it. Commands on the same key therefore take effect in the client's order, while commands on different keys run
+ * concurrently. Adjacent commands on the same key are merged into one store operation where possible. Replies are
+ * always sent in the order of the commands.
  *
- * <p>Confined to the connection's event loop, except {@link #ended}: calls that end elsewhere are collected in a list
- * without locks, and only the first of them wakes the loop.
+ * <p>All methods except {@link #ended} must be called on the connection's event loop. Calls that complete on other
+ * threads are collected in a lock-free list, and only the first call in the list wakes the event loop.
  */
 final class CommandPipeline {
 
-    /** The world around the pipeline. */
+    /** The operations that the pipeline needs from its connection. */
     interface Connection {
-        /** Whether the caller is on the event loop. */
+        /** Returns whether the current thread is the connection's event loop. */
         boolean inLoop();
 
-        /** Runs on the event loop soon. */
+        /** Schedules a task on the connection's event loop. */
         void execute(Runnable task);
 
-        /** Whether replies may be written now. */
+        /** Returns whether the connection can currently accept more replies. */
         boolean writable();
 
-        /** Writes a reply; it is flushed with {@link #flush}. */
+        /** Buffers a reply until {@link #flush} is called. */
         void write(Reply reply, boolean resp3);
 
-        /** Sends what was written. */
+        /** Sends the buffered replies. */
         void flush();
 
-        /** Ends the connection after what was written. */
+        /** Closes the connection after the written replies have been sent. */
         void close();
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandPipeline.class);
     private static final int MAX_GROUP = 128;
-    /** What a call takes beside its arguments and its reply. */
+    /** The memory overhead of a call, in addition to its arguments and its reply. */
     private static final int CALL_BYTES = 128;
 
     private final CommandTable table;
@@ -76,9 +77,9 @@ final class CommandPipeline {
     private final AtomicReference<@Nullable PendingCall> ended = new AtomicReference<>();
     private @Nullable PendingCall barrier;
     private int unfinished;
-    /** Of requests until they have ended, and replies until they are written. */
+    /** The memory occupied by incomplete requests and by replies that have not been written yet. */
     private long heldBytes;
-    /** What a reply may have, going by the last ones. */
+    /** The estimated size of a reply, based on recent replies. */
     private long expectedReplyBytes = 1024;
 
     private boolean draining;
@@ -110,16 +111,17 @@ final class CommandPipeline {
     }
 
     /**
-     * Whether no more commands should be taken for now. Those that only wait for the client to read their replies count
-     * by their bytes alone: many a client sends all that it has before it reads.
+     * Returns whether the connection should stop reading commands for now. Completed commands whose replies are waiting
+     * for the client count only toward the byte limit and not toward the call limit, because many clients send all
+     * their commands before they read.
      */
     boolean full() {
         return unfinished >= maxCalls
-                || heldBytes > (client.authenticated() ? maxBytes : OutputLimits.STRANGER_HELD_BYTES)
+                || heldBytes > (client.authenticated() ? maxBytes : OutputLimits.UNAUTHENTICATED_HELD_BYTES)
                 || (unfinished > 0 && unfinished * expectedReplyBytes > maxBytes);
     }
 
-    /** Whether the connection is about to end: commands are not taken any more. */
+    /** Returns whether the connection is closing and accepts no more commands. */
     boolean closing() {
         return closing;
     }
@@ -128,7 +130,7 @@ final class CommandPipeline {
         return unfinished;
     }
 
-    /** Takes a command; {@link #drain()} must follow when there are no more. */
+    /** Accepts a command. The caller must call {@link #drain()} after submitting the last available command. */
     void submit(byte[][] arguments) {
         PendingCall call = new PendingCall(this, arguments);
         boolean wasDraining = draining;
@@ -146,7 +148,7 @@ final class CommandPipeline {
         draining = wasDraining;
     }
 
-    /** Sends an error of the protocol after the replies to the commands before it, and ends the connection. */
+    /** Queues an error after the replies to the earlier commands, and closes the connection after sending the error. */
     void abort(@Nullable String error) {
         PendingCall call = new PendingCall(this, new byte[0][]);
         call.done = true;
@@ -158,7 +160,7 @@ final class CommandPipeline {
         calls.add(call);
     }
 
-    /** The connection ends after the replies to the commands read so far; at once if there are none. */
+    /** Closes the connection after the replies to the commands read so far, or immediately if no reply is pending. */
     void closeAfterReplies() {
         closing = true;
         PendingCall last = calls.peekLast();
@@ -172,7 +174,8 @@ final class CommandPipeline {
     private void begin(PendingCall call, byte[][] arguments) {
         if (Ascii.equal(arguments[0], "post") || Ascii.equal(arguments[0], "host:")) {
             LOG.warn(
-                    "Client {} sends HTTP: a web page may be attacking this port. Connection closed.",
+                    "Redis client {} sent an HTTP request, so its connection was closed. A web page may be attacking"
+                            + " this port.",
                     client.remoteAddress());
             closing = true;
             client.kill();
@@ -205,7 +208,9 @@ final class CommandPipeline {
         try {
             handler = spec.handler(call);
         } catch (CommandException error) {
-            call.refused = Failures.CROSS_SLOT.equals(error.getMessage()); // of all that Redis finds before it begins
+            // Among these errors, Redis counts only CROSSSLOT as a rejected call, because it detects that error before
+            // execution.
+            call.refused = Failures.CROSS_SLOT.equals(error.getMessage());
             throw error;
         }
         call.handler = handler;
@@ -254,7 +259,7 @@ final class CommandPipeline {
         }
     }
 
-    /** Begins what may begin, ends what has ended, writes what may be written. */
+    /** Starts the calls that are ready, processes the completed calls and writes the replies that are due. */
     void drain() {
         draining = true;
         boolean more = true;
@@ -301,7 +306,7 @@ final class CommandPipeline {
         }
     }
 
-    /** The call that waits for nothing but this one and is of the same command; null if there is none. */
+    /** Returns the next call of the same command that waits only for {@code call}, or null if there is none. */
     private static @Nullable PendingCall follower(PendingCall call, CommandSpec spec) {
         List<PendingCall> dependants = call.dependants;
         if (dependants == null || dependants.size() != 1) {
@@ -319,7 +324,7 @@ final class CommandPipeline {
         }
     }
 
-    /** A call has got its reply; from any thread. */
+    /** Notifies the pipeline that a call has received its reply. May be called from any thread. */
     void ended(PendingCall call) {
         PendingCall head;
         do {
@@ -373,7 +378,7 @@ final class CommandPipeline {
         }
     }
 
-    /** Writes the replies that are due, as far as the client takes them. */
+    /** Writes the replies of completed calls in order, for as long as the connection is writable. */
     void writeReplies() {
         boolean wrote = false;
         PendingCall first = calls.peek();

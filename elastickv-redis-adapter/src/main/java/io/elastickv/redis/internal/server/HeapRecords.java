@@ -6,18 +6,19 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 
 /**
- * Keeps TLS records on the heap while they wait, for their rest or for the socket. A large value is encrypted all at
- * once, and would else be in direct memory as a whole; see {@link HeapRegion}.
+ * Keeps TLS records on the heap while they are incomplete or waiting for the socket. A large value is encrypted all at
+ * once, so the whole value would otherwise occupy direct memory. See {@link HeapRegion}.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // What fails here ends the connection.
+@SuppressWarnings("FutureReturnValueIgnored") // Any failure here closes the connection.
 final class HeapRecords extends ChannelDuplexHandler {
 
     private static final int SHORT_RECORD_BYTES = 1024;
     private static final int MAX_SURPLUS_RECORDS = 16;
 
     /**
-     * Short records since the client fell behind. Replies stop then, but TLS itself goes on answering, such as each
-     * request for new keys, and that must not pile up.
+     * The number of short records written since the channel became unwritable. The adapter stops writing replies in
+     * that state, but TLS continues to answer messages such as key update requests. These answers must not accumulate
+     * without limit.
      */
     private int surplus;
 

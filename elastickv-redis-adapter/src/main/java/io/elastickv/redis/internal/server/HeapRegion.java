@@ -9,17 +9,20 @@ import java.io.IOException;
 import java.nio.channels.WritableByteChannel;
 
 /**
- * A large string on its way to a client, piece by piece. Netty would copy the whole string into direct memory first, of
- * which many containers have no more than 10 MB.
+ * Writes a large string from the heap to a client in chunks. Netty would otherwise copy the whole string into direct
+ * memory first, and many containers limit direct memory to 10 MB.
  */
 final class HeapRegion extends AbstractReferenceCounted implements FileRegion {
 
-    /** Shorter strings are better off with the buffers around them, in one write. */
+    /** The size up to which a string is sent more efficiently in one write together with the adjacent buffers. */
     static final int MIN_BYTES = 64 * 1024;
 
-    private static final int PIECE_BYTES = 64 * 1024;
+    private static final int CHUNK_BYTES = 64 * 1024;
 
-    /** Netty takes a region for a file, which costs no memory while it waits. */
+    /**
+     * A size estimator that counts the bytes of a {@code HeapRegion}. By default, Netty assumes that a region is a file
+     * and occupies no memory while it is queued.
+     */
     static final MessageSizeEstimator SIZES = () -> {
         MessageSizeEstimator.Handle others = DefaultMessageSizeEstimator.DEFAULT.newHandle();
         return message -> message instanceof HeapRegion region ? region.length : others.size(message);
@@ -30,7 +33,7 @@ final class HeapRegion extends AbstractReferenceCounted implements FileRegion {
     private final int length;
     private long transferred;
 
-    /** Takes over {@code bytes}. */
+    /** Creates a region that takes ownership of {@code bytes}. */
     HeapRegion(ByteBuf bytes) {
         this.bytes = bytes;
         this.start = bytes.readerIndex();
@@ -40,7 +43,7 @@ final class HeapRegion extends AbstractReferenceCounted implements FileRegion {
     @Override
     public long transferTo(WritableByteChannel target, long position) throws IOException {
         int at = (int) position;
-        int written = target.write(bytes.nioBuffer(start + at, Math.min(PIECE_BYTES, length - at)));
+        int written = target.write(bytes.nioBuffer(start + at, Math.min(CHUNK_BYTES, length - at)));
         transferred += Math.max(0, written);
         return written;
     }

@@ -9,10 +9,10 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Holds up the clients of this adapter, as {@code CLIENT PAUSE} asks for. Thread-safe. */
+/** Delays the commands of this adapter's clients for {@code CLIENT PAUSE}. Thread-safe. */
 final class Pause {
 
-    /** Far beyond what anybody waits for, and far from an overflow. */
+    /** The longest pause, which exceeds any practical need but cannot overflow when converted to nanoseconds. */
     private static final long MAX_MILLIS = Duration.ofDays(10_000).toMillis();
 
     private final EventExecutorGroup timers;
@@ -26,7 +26,7 @@ final class Pause {
         this.timers = timers;
     }
 
-    /** Begins; of two pauses the longer and the stricter one counts, as in Redis. */
+    /** Starts a pause. As in Redis, overlapping pauses combine to the later end time and the stricter mode. */
     synchronized void begin(long millis, boolean all) {
         long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(millis, MAX_MILLIS));
         everything = all || (active && everything);
@@ -44,7 +44,7 @@ final class Pause {
         end(false);
     }
 
-    /** Ends it now, and lets those go on that wait. */
+    /** Ends the pause immediately and resumes the waiting commands. */
     void end() {
         end(true);
     }
@@ -53,7 +53,7 @@ final class Pause {
         List<Runnable> resumed;
         synchronized (this) {
             if (!early && System.nanoTime() - endNanos < 0) {
-                return; // another pause has begun meanwhile
+                return; // Another pause has extended the end time.
             }
             active = false;
             resumed = List.copyOf(waiting);
@@ -62,7 +62,7 @@ final class Pause {
         resumed.forEach(Runnable::run);
     }
 
-    /** Whether a command has to wait; then {@code resume} is run when it need not any more. */
+    /** Returns whether a command must wait. If so, {@code resume} is run when the pause ends. */
     boolean holds(@Nullable CommandSpec command, Runnable resume) {
         if (command == null) {
             return false;
@@ -76,7 +76,7 @@ final class Pause {
         }
     }
 
-    /** Whether any command may have to wait. */
+    /** Returns whether a pause is in effect. */
     boolean active() {
         return active;
     }

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command of a connection, from its arrival until its reply is written. All but {@link #reply} happens on the
- * connection's event loop.
+ * A command in a connection's pipeline, from its arrival until its reply is written. All methods except {@link #reply}
+ * are called on the connection's event loop.
  */
 final class PendingCall extends Call {
 
@@ -22,28 +22,28 @@ final class PendingCall extends Call {
     private final CommandPipeline pipeline;
     private long requestBytes;
 
-    /** What the client asks for; null if that does not exist. */
+    /** The requested command, or null if the command does not exist. */
     @Nullable
     CommandSpec spec;
 
-    /** Who carries it out. */
+    /** The handler that executes the command. */
     @Nullable
     Handler handler;
 
-    /** What it has to do with; empty if it was refused. */
+    /** The keys that the command accesses. The array is empty if the command was rejected. */
     Bytes[] keys = NO_KEYS;
 
-    /** The calls that wait for this one, if there are any. */
+    /** The calls that wait for this call, or null if there are none. */
     @Nullable
     List<PendingCall> dependants;
-    /** How many calls this one waits for. */
+    /** The number of calls that this call is waiting for. */
     int blockers;
 
     long replyBytes;
     boolean started;
-    /** It was refused when it arrived. */
+    /** Whether the command was rejected on arrival. */
     boolean refused;
-    /** It waits for {@code EXEC}. */
+    /** Whether the command was queued for {@code EXEC}. */
     boolean queued;
 
     private long startNanos;
@@ -53,11 +53,14 @@ final class PendingCall extends Call {
     boolean suppressed;
     boolean closeAfter;
 
-    /** Set once, by whoever ends the call; read on the event loop after it was handed over. */
+    /**
+     * The reply, which is set once by the thread that completes the call. The event loop reads the reply after the call
+     * has been handed to the pipeline.
+     */
     @Nullable
     Reply reply;
 
-    /** The next in the list of calls that ended. */
+    /** The next call in the pipeline's list of completed calls. */
     @Nullable
     PendingCall next;
 
@@ -75,12 +78,12 @@ final class PendingCall extends Call {
         return requestBytes;
     }
 
-    /** The call takes over memory that its connection has held. */
+    /** Charges this call for memory that the connection held before, namely the queued commands of a transaction. */
     void hold(long bytes) {
         requestBytes += bytes;
     }
 
-    /** Lets go of what only mattered until the reply; returns how much that was. */
+    /** Releases the state that is not needed once the call has a reply, and returns the number of bytes released. */
     long release() {
         long released = requestBytes;
         requestBytes = 0;
@@ -95,7 +98,7 @@ final class PendingCall extends Call {
         startNanos = System.nanoTime();
     }
 
-    /** From its start until it had a reply. */
+    /** Returns the nanoseconds from the start of the call until it received its reply. */
     long nanos() {
         return nanos;
     }

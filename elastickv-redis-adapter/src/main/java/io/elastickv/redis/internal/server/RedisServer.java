@@ -47,14 +47,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Listens for clients. Thread-safe. */
+/** The Netty server that accepts Redis clients for one node. Thread-safe. */
 public final class RedisServer implements Server, AutoCloseable {
 
     /**
-     * What the adapter's builder collected; checked there.
+     * The server's settings, which the adapter's builder has already validated.
      *
-     * @param advertisedPort 0 for the port that it is bound to
-     * @param readPatience how long a client may leave its replies unread while it sends more than is kept for it
+     * @param advertisedPort the port to advertise, or 0 to advertise the bound port
+     * @param readPatience how long a client that exceeds {@code maxUnreadBytes} may read nothing before it is
+     *     disconnected
      */
     public record Config(
             String host,
@@ -87,10 +88,10 @@ public final class RedisServer implements Server, AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final RefusalLog refusals = new RefusalLog(System::nanoTime);
     private final ExecutorService blocking;
-    /** Connections count as clients only after their handshake, so those before it have a limit of their own. */
+    /** Limits concurrent TLS handshakes. A connection counts toward the client limit only after its handshake. */
     private final Semaphore handshakes;
 
-    private final Aside aside;
+    private final ShortLivedThreads shortLivedThreads;
     private final EventLoopGroup loops;
     private final Pause pause;
     private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
@@ -99,25 +100,25 @@ public final class RedisServer implements Server, AutoCloseable {
     private final String advertisedHost;
 
     /**
-     * Binds and tells the cluster.
+     * Binds the port and publishes the adapter's address to the cluster.
      *
-     * @throws UncheckedIOException if the address can't be bound
+     * @throws UncheckedIOException if the address cannot be bound
      */
     public RedisServer(ElastickvNode node, Config config) {
         this.node = node;
         this.config = config;
         if (config.tls() != null) {
-            config.tls().newEngine(); // so that a supplier that fails stops the start, not each client
+            config.tls().newEngine(); // Detect a broken supplier at startup instead of at each connection.
         }
         this.handshakes = new Semaphore(Math.max(BACKLOG, config.maxClients()));
         this.store = node.asyncStore().withTimeout(config.timeout());
         this.table = Commands.table(this);
         AdapterThreads threads = new AdapterThreads(node.name());
         this.blocking = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
-        this.aside = new Aside(threads);
-        this.loops = aside.call(() -> new NioEventLoopGroup(config.threads(), threads));
+        this.shortLivedThreads = new ShortLivedThreads(threads);
+        this.loops = shortLivedThreads.call(() -> new NioEventLoopGroup(config.threads(), threads));
         this.pause = new Pause(loops);
-        this.listener = aside.call(this::bind);
+        this.listener = shortLivedThreads.call(this::bind);
         this.address = (InetSocketAddress) listener.localAddress();
         this.advertisedHost = AdvertisedHost.choose(config.advertisedHost(), address, node);
         try {
@@ -127,7 +128,7 @@ public final class RedisServer implements Server, AutoCloseable {
             throw e;
         }
         LOG.info(
-                "Redis adapter of node {} listens on {}{}, known as {}:{}",
+                "Redis adapter of node {} listens on {}{}, advertised as {}:{}",
                 node.name(),
                 address,
                 tls() ? " with TLS" : "",
@@ -153,7 +154,7 @@ public final class RedisServer implements Server, AutoCloseable {
                     @Override
                     protected void initChannel(Channel channel) {
                         channels.add(channel);
-                        channel.pipeline().addLast(entrance(), new ClientConnection(RedisServer.this));
+                        channel.pipeline().addLast(firstHandler(), new ClientConnection(RedisServer.this));
                     }
                 });
         ChannelFuture future = bootstrap.bind(config.host(), config.port()).awaitUninterruptibly();
@@ -168,12 +169,12 @@ public final class RedisServer implements Server, AutoCloseable {
         return future.channel();
     }
 
-    private ChannelInboundHandlerAdapter entrance() {
+    private ChannelInboundHandlerAdapter firstHandler() {
         TlsSettings tls = config.tls();
-        return tls == null ? new PlainEntrance(refusals) : new TlsEntrance(tls, handshakes, refusals);
+        return tls == null ? new PlaintextGuard(refusals) : new TlsHandshakeHandler(tls, handshakes, refusals);
     }
 
-    /** Where the adapter listens. */
+    /** Returns the address that the adapter listens on. */
     public InetSocketAddress address() {
         return address;
     }
@@ -184,9 +185,10 @@ public final class RedisServer implements Server, AutoCloseable {
             return;
         }
         if (node.cluster().attribute(node.name(), addressAttribute()).equals(Optional.of(advertised()))) {
-            node.cluster().setAttribute(addressAttribute(), ""); // or others would go on sending clients here
+            // Otherwise, the other nodes would continue to direct clients to this adapter.
+            node.cluster().setAttribute(addressAttribute(), "");
         }
-        aside.call(() -> {
+        shortLivedThreads.call(() -> {
             listener.close().awaitUninterruptibly();
             channels.close().awaitUninterruptibly();
             return loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly();
@@ -325,7 +327,7 @@ public final class RedisServer implements Server, AutoCloseable {
         pause.end();
     }
 
-    /** Whether a command has to wait; then {@code resume} is run when it need not any more. */
+    /** Returns whether a request must wait for a pause. If so, {@code resume} is run when the pause ends. */
     boolean holds(byte[][] request, Runnable resume) {
         return pause.active() && pause.holds(table.find(request), resume);
     }

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns of refused clients, once in a while for each reason: a client that keeps trying must neither fill the log nor
- * hide one that fails for another reason. Thread-safe.
+ * Logs warnings about rejected clients, with a separate rate limit for each reason. A client that keeps retrying can
+ * therefore neither flood the log nor hide a client that fails for a different reason. Thread-safe.
  */
 final class RefusalLog {
 
@@ -19,24 +19,27 @@ final class RefusalLog {
 
     private final LongSupplier nanoTime;
     private final Map<Refusal, Long> lastNanos = new EnumMap<>(Refusal.class);
-    private final Map<Refusal, Long> untold = new EnumMap<>(Refusal.class);
+    private final Map<Refusal, Long> suppressed = new EnumMap<>(Refusal.class);
 
     RefusalLog(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 
-    /** {@code detail} may be empty, and may have text that the client chose, such as a name in its certificate. */
+    /**
+     * Reports a rejected client. {@code detail} may be empty. It may also contain text that the client controls, such
+     * as a name in the client's certificate.
+     */
     void refused(String client, Refusal refusal, String detail) {
         Long others;
         synchronized (this) {
             long now = nanoTime.getAsLong();
             Long last = lastNanos.get(refusal);
             if (last != null && now - last < QUIET_NANOS) {
-                untold.merge(refusal, 1L, Long::sum);
+                suppressed.merge(refusal, 1L, Long::sum);
                 return;
             }
             lastNanos.put(refusal, now);
-            others = untold.remove(refusal);
+            others = suppressed.remove(refusal);
         }
         String printable =
                 detail.substring(0, Math.min(detail.length(), MAX_DETAIL_CHARS)).replaceAll("[^ -~]", "?");

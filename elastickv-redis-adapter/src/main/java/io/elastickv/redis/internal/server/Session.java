@@ -13,10 +13,13 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of a connected client. Changed on its event loop; read from any thread. */
+/**
+ * The state of a connected client. The state is modified on the connection's event loop and may be read from any
+ * thread.
+ */
 final class Session implements ClientState {
 
-    /** What a session can do to its connection. */
+    /** The operations that a session needs from its connection. */
     interface Control {
         /** See {@link ClientState#closeAfterReplies()}. */
         void closeAfterReplies();
@@ -24,10 +27,10 @@ final class Session implements ClientState {
         /** See {@link ClientState#kill()}. */
         void kill();
 
-        /** The password was given, or is asked for again. */
+        /** Notifies the connection that the client has authenticated, or that it must authenticate again. */
         void authenticated(boolean value);
 
-        /** Commands under way and bytes of an unfinished request. */
+        /** Returns the number of commands in flight. */
         int unfinished();
     }
 
@@ -59,7 +62,7 @@ final class Session implements ClientState {
         this.control = control;
     }
 
-    /** Whether the reply to the command that begins now is not sent. */
+    /** Returns whether the reply to the command that is starting must be suppressed. */
     boolean suppressNext() {
         skipping = false;
         if (replies == ReplyMode.ON) {
@@ -72,7 +75,10 @@ final class Session implements ClientState {
         return true;
     }
 
-    /** Whether the reply to the present command is still not sent: the command may have switched replies on. */
+    /**
+     * Returns whether the reply to the current command must still be suppressed after the command has run. The command
+     * may have switched replies on.
+     */
     boolean suppresses() {
         boolean result = replies == ReplyMode.OFF || skipping;
         skipping = false;
@@ -149,7 +155,7 @@ final class Session implements ClientState {
     @Override
     public void replies(ReplyMode value) {
         skipping &= value != ReplyMode.ON;
-        // Skipping one reply means nothing while none are sent.
+        // CLIENT REPLY SKIP has no effect while replies are off.
         if (value != ReplyMode.SKIP_NEXT || replies != ReplyMode.OFF) {
             replies = value;
         }

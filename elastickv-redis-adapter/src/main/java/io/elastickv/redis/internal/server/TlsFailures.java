@@ -9,7 +9,7 @@ import java.util.Objects;
 import javax.crypto.BadPaddingException;
 import javax.net.ssl.SSLException;
 
-/** Tells from what the JDK throws why a handshake failed. */
+/** Derives the reason for a failed TLS handshake from the JDK's exception. */
 final class TlsFailures {
 
     private TlsFailures() {}
@@ -17,7 +17,8 @@ final class TlsFailures {
     static Refusal refusal(Throwable failure) {
         Refusal found = Refusal.HANDSHAKE_FAILED;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            // Some reasons have no type of their own. Should their words change, only the advice gets less exact.
+            // Some reasons have no exception type of their own. If the JDK changes these messages, the advice only
+            // becomes less specific.
             String message = String.valueOf(cause.getMessage());
             if (cause instanceof CertificateExpiredException || cause instanceof CertificateNotYetValidException) {
                 return Refusal.EXPIRED_CERTIFICATE;
@@ -26,7 +27,7 @@ final class TlsFailures {
             } else if (message.contains("Empty") && message.contains("certificate chain")) {
                 return Refusal.NO_CERTIFICATE;
             } else if (message.contains("Received fatal alert") || cause instanceof BadPaddingException) {
-                // In TLS 1.3, OpenSSL sends its alert unencrypted, which the JDK takes for a damaged record.
+                // In TLS 1.3, OpenSSL sends its alert unencrypted, and the JDK reports the alert as a corrupt record.
                 return Refusal.BROKEN_OFF;
             }
         }
@@ -39,7 +40,8 @@ final class TlsFailures {
             root = root.getCause();
         }
         if (root instanceof NotSslRecordException) {
-            return "not a TLS record"; // its message may have the bytes, and they a password
+            // The exception's message may quote the received bytes, which may contain a password.
+            return "not a TLS record";
         }
         return root instanceof BadPaddingException ? "" : Objects.toString(root.getMessage(), "");
     }

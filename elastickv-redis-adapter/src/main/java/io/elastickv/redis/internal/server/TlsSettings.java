@@ -9,17 +9,20 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 
 /**
- * How a port speaks TLS.
+ * The TLS settings of a port.
  *
- * @param contexts asked for each connection
- * @param clientCertificates whether clients must show one
- * @param handshakeTimeout counted from when the connection is accepted
+ * @param contexts supplies the {@code SSLContext}, and is called for each connection
+ * @param clientCertificates whether clients must present a certificate
+ * @param handshakeTimeout the time allowed for the handshake, measured from when the connection is accepted
  */
 public record TlsSettings(Supplier<SSLContext> contexts, boolean clientCertificates, Duration handshakeTimeout) {
 
     private static final Set<String> PROTOCOLS = Set.of("TLSv1.3", "TLSv1.2");
 
-    /** Throws what the supplier throws. Versions that the context or the JVM has switched off stay off. */
+    /**
+     * Creates a server-side engine for TLS 1.2 and 1.3. A version that the context or the JVM has disabled stays
+     * disabled. Exceptions from the supplier propagate to the caller.
+     */
     SSLEngine newEngine() {
         SSLEngine engine = Objects.requireNonNull(contexts.get(), "tls: the supplier gave null")
                 .createSSLEngine();

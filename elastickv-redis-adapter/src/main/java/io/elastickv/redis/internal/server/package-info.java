@@ -1,4 +1,7 @@
-/** Connections: order, bounds and life cycle. The only package that knows Netty's channels. */
+/**
+ * Manages client connections: their life cycle, the order of their commands and their memory limits. Only this package
+ * uses Netty's channels.
+ */
 @NullMarked
 package io.elastickv.redis.internal.server;
 

@@ -3,14 +3,17 @@ package io.elastickv.redis.internal.topology;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where something is reached, in the terms of Redis: an IPv6 address has no brackets there.
+ * A network address in Redis's notation, which writes IPv6 addresses without brackets.
  *
  * @param host a host name or an IP address
- * @param port 1 to 65535
+ * @param port the port, from 1 to 65535
  */
 public record Address(String host, int port) {
 
-    /** Reads {@code host:port}, an IPv6 address with or without brackets; null if {@code text} is nothing like that. */
+    /**
+     * Parses {@code host:port}, where an IPv6 address may have brackets. Returns null if {@code text} is null or
+     * malformed.
+     */
     public static @Nullable Address parse(@Nullable String text) {
         int colon = text == null ? -1 : text.lastIndexOf(':');
         if (text == null || colon < 1) {
@@ -24,7 +27,7 @@ public record Address(String host, int port) {
         }
     }
 
-    /** A host as Redis writes it. */
+    /** Removes the brackets from an IPv6 address, and returns other hosts unchanged. */
     public static String withoutBrackets(String host) {
         return host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
     }

@@ -17,27 +17,28 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The cluster in the terms of Redis Cluster, as one node sees it at one moment. Only nodes whose adapter's address is
- * known are in it. Slots whose leader is not known, or not by address, are given to one of the others, the same in the
- * eyes of all: any node takes any command and forwards it.
+ * A snapshot of one node's view of the cluster, expressed in the model of Redis Cluster. The topology contains only
+ * nodes whose adapter address is known. If a shard's leader or the leader's address is unknown, the shard's slots are
+ * assigned to another node, which all nodes choose in the same way. This is safe because every node accepts and
+ * forwards any command.
  *
- * <p>Redis knows masters, with slots, and replicas, of one master each; here a node may lead some shards and follow in
- * others. One that leads any slot is a master of all slots that it leads, and one that leads none is a replica of the
- * leader of the first shard that it follows. Where every node leads something, no master has replicas
- * ({@link #followers()} are for a client that insists on some). Immutable.
+ * <p>In Redis, a node is either a master that owns slots or a replica of one master. An Elastickv node can lead some
+ * shards and follow others. A node that leads any slot is reported as the master of all slots that it leads. A node
+ * that leads no slot is reported as a replica of the leader of the first shard that it follows. If every node leads a
+ * shard, no master has replicas. {@link #followers()} exists for clients that require replicas anyway. Immutable.
  */
 public final class Topology {
 
     /**
-     * A node with an adapter.
+     * A node that runs an adapter.
      *
      * @param name the node's name in the cluster
-     * @param id 40 hexadecimal digits, the same for the same name forever
-     * @param host where its adapter is reached
-     * @param port where its adapter is reached
-     * @param master the node whose replica it is; empty for a master
-     * @param slots the slots that it leads, merged, in order
-     * @param epoch the latest term in which it leads
+     * @param id 40 hexadecimal digits, which depend only on the name
+     * @param host the advertised host of the node's adapter
+     * @param port the advertised port of the node's adapter
+     * @param master the ID of this node's master, or empty if this node is a master
+     * @param slots the sorted ranges of the slots that the node leads, with adjacent ranges merged
+     * @param epoch the highest Raft term among the shards that the node leads
      */
     public record Node(
             String name,
@@ -49,12 +50,12 @@ public final class Topology {
             long epoch) {}
 
     /**
-     * A shard.
+     * A shard as Redis clients see it.
      *
-     * @param slots its slots, in order
-     * @param master who takes its commands
-     * @param replicas the replicas of its master; a node that is a master itself is none, or clients refuse the whole
-     *     answer
+     * @param slots the shard's slot ranges, in ascending order
+     * @param master the node to which clients should send the shard's commands
+     * @param replicas the replicas of the master; nodes that are masters themselves are excluded, because clients would
+     *     reject the whole reply
      */
     public record Shard(List<SlotRange> slots, Node master, List<Node> replicas) {}
 
@@ -87,11 +88,11 @@ public final class Topology {
     }
 
     /**
-     * What {@code cluster} knows now.
+     * Returns the topology that {@code cluster} currently reports.
      *
-     * @param attribute the attribute under which nodes publish {@code host:port} of their adapters
-     * @param selfHost where this node's adapter is reached
-     * @param selfPort where this node's adapter is reached
+     * @param attribute the node attribute that publishes each adapter's {@code host:port}
+     * @param selfHost the advertised host of this node's adapter
+     * @param selfPort the advertised port of this node's adapter
      */
     public static Topology of(ClusterView cluster, String attribute, String selfHost, int selfPort) {
         String selfName = cluster.localNode();
@@ -192,7 +193,7 @@ public final class Topology {
                         .orElseThrow());
     }
 
-    /** The id of the master whose replica a node is that leads nothing; empty if it has no replica of anything. */
+    /** Returns the ID of the master for a node that leads no shard, or an empty result if the node has no replicas. */
     private static Optional<String> followed(String name, List<ShardInfo> shards, Map<String, Address> addresses) {
         for (ShardInfo shard : shards) {
             if (shard.replicas().contains(name)) {
@@ -217,7 +218,7 @@ public final class Topology {
         return List.copyOf(merged);
     }
 
-    /** The id of the node with this name: the SHA-1 of the name. */
+    /** Returns the Redis node ID for a name, which is the name's SHA-1 hash. */
     public static String id(String name) {
         try {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(name.getBytes(UTF_8)));
@@ -226,45 +227,46 @@ public final class Topology {
         }
     }
 
-    /** The node that answers. */
+    /** Returns the local node. */
     public Node self() {
         return self;
     }
 
-    /** All nodes whose adapter is known, this one included. */
+    /** Returns all nodes whose adapter address is known, including the local node. */
     public List<Node> nodes() {
         return nodes;
     }
 
     /**
-     * Nodes under a second id, as replicas of each master of whose shards they have replicas, as far as
-     * {@link #nodes()} does not have them as its replicas. Any node answers reads of any key.
+     * Returns additional entries that list nodes as replicas under a second ID. A node has one entry for each master
+     * whose shards it replicates, unless {@link #nodes()} already lists the node as a replica of that master. Any node
+     * can serve reads of any key.
      */
     public List<Node> followers() {
         return followers;
     }
 
-    /** All shards, by their first slot. */
+    /** Returns all shards, sorted by their first slot. */
     public List<Shard> shards() {
         return shards;
     }
 
-    /** Whether every slot has a leader. */
+    /** Returns whether every slot has a leader. */
     public boolean complete() {
         return complete;
     }
 
-    /** The number of slots that are some shard's. */
+    /** Returns the number of slots that are assigned to a shard. */
     public int assignedSlots() {
         return assignedSlots;
     }
 
-    /** The number of slots whose shard has a leader. */
+    /** Returns the number of slots whose shard has a leader. */
     public int servedSlots() {
         return servedSlots;
     }
 
-    /** The latest term of any shard. */
+    /** Returns the highest Raft term of any shard. */
     public long epoch() {
         return epoch;
     }

@@ -1,4 +1,4 @@
-/** What cluster-aware Redis clients are told about the nodes. */
+/** Describes the cluster's nodes and slots to cluster-aware Redis clients. */
 @NullMarked
 package io.elastickv.redis.internal.topology;
 

@@ -6,18 +6,18 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Supplier;
 
 /**
- * Calls Netty on a thread that ends at once. Netty leaves objects with each thread that calls it, and the application's
- * own threads, such as those of an application server, would keep the application in memory after it was undeployed.
+ * Calls Netty on a short-lived thread. Netty stores thread-local objects in every thread that calls it. In a long-lived
+ * thread, such as a thread of an application server, these objects would keep an undeployed application in memory.
  */
-final class Aside {
+final class ShortLivedThreads {
 
     private final ThreadFactory threads;
 
-    Aside(ThreadFactory threads) {
+    ShortLivedThreads(ThreadFactory threads) {
         this.threads = threads;
     }
 
-    /** Waits for the result, also on an interrupted thread. */
+    /** Runs the action on a new thread and waits for the result, even if the calling thread is interrupted. */
     <T> T call(Supplier<T> action) {
         CompletableFuture<T> result = new CompletableFuture<>();
         threads.newThread(() -> {

@@ -14,23 +14,27 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets a refused client learn why. To close a socket with unread bytes resets the connection, and the client would see
- * that instead of the error or the TLS alert. So what it sends is dropped until it leaves, or for a second at most.
+ * Delays closing a connection so that a rejected client can read the reason. Closing a socket that has unread input
+ * resets the connection, and the client would see the reset instead of the error or the TLS alert. This handler
+ * therefore discards input until the client disconnects, for at most one second.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // What fails here ends the connection.
-final class Farewell extends ChannelDuplexHandler {
+@SuppressWarnings("FutureReturnValueIgnored") // Any failure here closes the connection.
+final class LingeringClose extends ChannelDuplexHandler {
 
-    private Farewell() {}
+    private LingeringClose() {}
 
-    /** From now on nothing that is read reaches the channel's handlers, and closing it takes its time. */
+    /**
+     * Installs the handler. Afterwards, input does not reach the channel's other handlers, and closing the channel is
+     * delayed.
+     */
     static void begin(Channel channel) {
         if (channel.isActive()) {
-            channel.pipeline().addFirst(new Farewell());
+            channel.pipeline().addFirst(new LingeringClose());
         }
     }
 
-    /** Sends an error in RESP and ends the connection. */
-    static void say(ChannelHandlerContext ctx, String error) {
+    /** Sends a RESP error and closes the connection. */
+    static void sendErrorAndClose(ChannelHandlerContext ctx, String error) {
         begin(ctx.channel());
         ctx.writeAndFlush(Unpooled.copiedBuffer("-ERR " + error + "\r\n", UTF_8));
         ctx.close();

@@ -18,11 +18,12 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees a connection through its TLS handshake. For the handlers behind it the connection becomes active only then. An
- * engine is made when the first byte shows that the client speaks TLS, so probes of the port cost and log nothing.
+ * Manages the TLS handshake of a connection. The later handlers see the connection become active only after the
+ * handshake succeeds. The {@code SSLEngine} is created only when the first byte shows that the client uses TLS, so port
+ * probes are cheap and are not logged.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // What fails here ends the connection.
-final class TlsEntrance extends ChannelInboundHandlerAdapter {
+@SuppressWarnings("FutureReturnValueIgnored") // Any failure here closes the connection.
+final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
 
     private enum State {
         SILENT,
@@ -31,9 +32,9 @@ final class TlsEntrance extends ChannelInboundHandlerAdapter {
         ENDED
     }
 
-    /** RFC 8446, section 5.1. No command begins with this byte. */
+    /** The content type of a TLS handshake record (RFC 8446, section 5.1). No Redis command starts with this byte. */
     private static final byte HANDSHAKE_RECORD = 22;
-    /** A client that is killed must not be able to stay by not reading. */
+    /** The time allowed for sending close_notify, so that a killed client cannot stay connected by not reading. */
     private static final long CLOSE_MILLIS = 100;
 
     private final TlsSettings settings;
@@ -41,10 +42,10 @@ final class TlsEntrance extends ChannelInboundHandlerAdapter {
     private final RefusalLog refusals;
     private State state = State.SILENT;
     private String client = "";
-    /** Set as long as the connection has one of the {@link #handshakes}. */
+    /** The handshake timeout, which is non-null while the connection holds a permit of {@link #handshakes}. */
     private @Nullable Future<?> deadline;
 
-    TlsEntrance(TlsSettings settings, Semaphore handshakes, RefusalLog refusals) {
+    TlsHandshakeHandler(TlsSettings settings, Semaphore handshakes, RefusalLog refusals) {
         this.settings = settings;
         this.handshakes = handshakes;
         this.refusals = refusals;
@@ -83,11 +84,12 @@ final class TlsEntrance extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Puts TLS before this handler, or refuses the client. */
+    /** Inserts the TLS handlers before this handler and returns true, or rejects the client and returns false. */
     private boolean begin(ChannelHandlerContext ctx, ByteBuf first) {
         if (!beginsHandshake(first)) {
             refuse(Refusal.PLAIN_AT_TLS, "");
-            Farewell.say(ctx, "this port speaks only TLS: use --tls with redis-cli, or a rediss:// address");
+            LingeringClose.sendErrorAndClose(
+                    ctx, "this port speaks only TLS: use --tls with redis-cli, or a rediss:// address");
             return false;
         }
         SslHandler tls;
@@ -98,9 +100,11 @@ final class TlsEntrance extends ChannelInboundHandlerAdapter {
             ctx.close();
             return false;
         }
-        tls.setHandshakeTimeoutMillis(0); // the deadline here also covers the wait for the first byte
+        // This handler has its own timeout, which also covers the wait for the first byte.
+        tls.setHandshakeTimeoutMillis(0);
         tls.setCloseNotifyFlushTimeoutMillis(CLOSE_MILLIS);
-        tls.setDiscardAfterReads(1); // or its buffer grows to megabytes for anybody who sends fast
+        // Otherwise, the input buffer grows to megabytes for any client that sends quickly.
+        tls.setDiscardAfterReads(1);
         state = State.HANDSHAKING;
         ctx.pipeline().addFirst(new HeapRecords(), tls);
         return true;
@@ -120,26 +124,29 @@ final class TlsEntrance extends ChannelInboundHandlerAdapter {
                 admit(ctx);
             } else {
                 refuse(handshake.cause());
-                Farewell.begin(ctx.channel()); // Netty sends the alert and closes
+                LingeringClose.begin(ctx.channel()); // Netty sends the alert and closes the connection.
             }
         }
     }
 
     private void admit(ChannelHandlerContext ctx) {
         if (settings.clientCertificates()) {
-            // The JDK looks at no dates when a session is resumed, or the certificate itself is in the trust store.
+            // The JDK does not check the validity period if a session is resumed or if the certificate itself is in the
+            // trust store.
             SSLEngine engine = ctx.pipeline().get(SslHandler.class).engine();
             try {
                 ((X509Certificate) engine.getSession().getPeerCertificates()[0]).checkValidity();
             } catch (CertificateException | SSLPeerUnverifiedException e) {
                 refuse(e);
-                // Later, since the last message of the handshake may still have to be written.
-                ctx.executor().execute(() -> Farewell.say(ctx, "client refused: " + TlsFailures.refusal(e).why));
+                // Defer the error, because the last handshake message may not have been written yet.
+                ctx.executor()
+                        .execute(() ->
+                                LingeringClose.sendErrorAndClose(ctx, "client refused: " + TlsFailures.refusal(e).why));
                 return;
             }
         }
         state = State.ADMITTED;
-        makeRoom();
+        releaseHandshakePermit();
         ctx.fireChannelActive();
     }
 
@@ -159,11 +166,11 @@ final class TlsEntrance extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        makeRoom();
+        releaseHandshakePermit();
         ctx.fireChannelInactive();
     }
 
-    private void makeRoom() {
+    private void releaseHandshakePermit() {
         if (deadline != null) {
             deadline.cancel(false);
             deadline = null;
