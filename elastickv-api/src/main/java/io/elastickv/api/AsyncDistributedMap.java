@@ -9,67 +9,199 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link DistributedMap} with futures. They complete on the node's callback executor; functions run there or on the
- * node's own threads. Thread-safe.
+ * The asynchronous view of a {@link DistributedMap}, obtained from {@link DistributedMap#async()}. Implementations are
+ * thread-safe.
+ *
+ * <pre>{@code
+ * AsyncDistributedMap<String, Long> visits = node.map("visits", Codecs.utf8(), Codecs.int64()).async();
+ * CompletableFuture<Optional<Long>> count = visits.merge("ann", 1L, Long::sum);
+ * }</pre>
+ *
+ * <p>An operation reports a failure by completing its future exceptionally. Futures complete on the node's callback
+ * executor. Functions passed to {@link #compute} and similar methods run on that executor or on the node's own threads.
+ *
+ * @param <K> the type of the keys
+ * @param <V> the type of the values
  */
 public interface AsyncDistributedMap<K, V> {
-    /** The same map, blocking. */
+    /**
+     * Returns a view of this map whose operations block.
+     *
+     * @return the blocking view
+     */
     DistributedMap<K, V> blocking();
 
-    /** See {@link DistributedMap#get}. */
+    /**
+     * Reads the value of a key. This method is the asynchronous form of {@link DistributedMap#get}.
+     *
+     * @param key the key to read
+     * @return a future that completes with the value, or an empty optional if the map does not contain the key
+     */
     CompletableFuture<Optional<V>> get(K key);
 
-    /** See {@link DistributedMap#getVersioned}. */
+    /**
+     * Reads the value of a key together with its version and expiry. This method is the asynchronous form of
+     * {@link DistributedMap#getVersioned}.
+     *
+     * @param key the key to read
+     * @return a future that completes with the versioned value, or an empty optional if the map does not contain the
+     *     key
+     */
     CompletableFuture<Optional<Versioned<V>>> getVersioned(K key);
 
-    /** See {@link DistributedMap#containsKey}. */
+    /**
+     * Checks whether the map contains a key, without transferring the value. This method is the asynchronous form of
+     * {@link DistributedMap#containsKey}.
+     *
+     * @param key the key to look for
+     * @return a future that completes with {@code true} if the map contains the key
+     */
     CompletableFuture<Boolean> containsKey(K key);
 
-    /** See {@link DistributedMap#getAll}. */
+    /**
+     * Reads the values of several keys. This method is the asynchronous form of {@link DistributedMap#getAll}.
+     *
+     * @param keys the keys to read
+     * @return a future that completes with the keys that exist and their values
+     */
     CompletableFuture<Map<K, V>> getAll(Collection<? extends K> keys);
 
-    /** See {@link DistributedMap#put}. */
+    /**
+     * Sets the value of a key. This method is the asynchronous form of {@link DistributedMap#put}.
+     *
+     * @param key the key to write
+     * @param value the new value
+     * @return a future that completes with the new version of the entry
+     */
     CompletableFuture<Long> put(K key, V value);
 
-    /** See {@link DistributedMap#putAll}. */
+    /**
+     * Sets the values of several keys. This method is the asynchronous form of {@link DistributedMap#putAll}.
+     *
+     * @param entries the keys and their new values
+     * @return a future that completes when the operation has finished
+     */
     CompletableFuture<Void> putAll(Map<? extends K, ? extends V> entries);
 
-    /** See {@link DistributedMap#putIfAbsent}. */
+    /**
+     * Adds an entry if the map does not contain the key. This method is the asynchronous form of
+     * {@link DistributedMap#putIfAbsent}.
+     *
+     * @param key the key to add
+     * @param value the value
+     * @return a future that completes with {@code true} if the entry was added
+     */
     CompletableFuture<Boolean> putIfAbsent(K key, V value);
 
-    /** See {@link DistributedMap#getAndPut}. */
+    /**
+     * Sets the value of a key and returns the previous value. This method is the asynchronous form of
+     * {@link DistributedMap#getAndPut}.
+     *
+     * @param key the key to write
+     * @param value the new value
+     * @return a future that completes with the previous value, or an empty optional if the map did not contain the key
+     */
     CompletableFuture<Optional<V>> getAndPut(K key, V value);
 
-    /** See {@link DistributedMap#compareAndSet}. */
+    /**
+     * Sets the value of a key if the entry has the expected version. This method is the asynchronous form of
+     * {@link DistributedMap#compareAndSet}.
+     *
+     * @param key the key to write
+     * @param expectedVersion the {@linkplain Versioned#version() version} that the entry must have, or 0 if the entry
+     *     must not exist
+     * @param value the new value
+     * @return a future that completes with {@code true} if the value was written
+     */
     CompletableFuture<Boolean> compareAndSet(K key, long expectedVersion, V value);
 
-    /** See {@link DistributedMap#remove}. */
+    /**
+     * Removes an entry. This method is the asynchronous form of {@link DistributedMap#remove}.
+     *
+     * @param key the key to remove
+     * @return a future that completes with {@code true} if the map contained the key
+     */
     CompletableFuture<Boolean> remove(K key);
 
-    /** See {@link DistributedMap#compareAndRemove}. */
+    /**
+     * Removes an entry if the entry has the expected version. This method is the asynchronous form of
+     * {@link DistributedMap#compareAndRemove}.
+     *
+     * @param key the key to remove
+     * @param expectedVersion the {@linkplain Versioned#version() version} that the entry must have
+     * @return a future that completes with {@code true} if the entry was removed
+     */
     CompletableFuture<Boolean> compareAndRemove(K key, long expectedVersion);
 
-    /** See {@link DistributedMap#getAndRemove}. */
+    /**
+     * Removes an entry and returns its value. This method is the asynchronous form of
+     * {@link DistributedMap#getAndRemove}.
+     *
+     * @param key the key to remove
+     * @return a future that completes with the previous value, or an empty optional if the map did not contain the key
+     */
     CompletableFuture<Optional<V>> getAndRemove(K key);
 
-    /** See {@link DistributedMap#removeAll}. */
+    /**
+     * Removes several entries. This method is the asynchronous form of {@link DistributedMap#removeAll}.
+     *
+     * @param keys the keys to remove
+     * @return a future that completes with the number of entries that existed
+     */
     CompletableFuture<Long> removeAll(Collection<? extends K> keys);
 
-    /** See {@link DistributedMap#expire}. */
+    /**
+     * Changes the expiry of an entry. This method is the asynchronous form of {@link DistributedMap#expire}.
+     *
+     * @param key the key of the entry
+     * @param expiry the new expiry, which must not be {@link Expiry#keep()}
+     * @return a future that completes with {@code true} if the map contained the key
+     */
     CompletableFuture<Boolean> expire(K key, Expiry expiry);
 
-    /** See {@link DistributedMap#compute}. */
+    /**
+     * Atomically replaces the value of a key with the result of a function. This method is the asynchronous form of
+     * {@link DistributedMap#compute}.
+     *
+     * @param key the key to update
+     * @param function receives the key and the current value, which is null if there is no entry; returns the new
+     *     value, or null to remove the entry
+     * @return a future that completes with the new value, or an empty optional if the function returned null
+     */
     CompletableFuture<Optional<V>> compute(K key, BiFunction<? super K, @Nullable V, @Nullable V> function);
 
-    /** See {@link DistributedMap#computeIfAbsent}. */
+    /**
+     * Returns the value of a key, and first creates the value if the map does not contain the key. This method is the
+     * asynchronous form of {@link DistributedMap#computeIfAbsent}.
+     *
+     * @param key the key to read or add
+     * @param function creates the value from the key; must not return null
+     * @return a future that completes with the existing or newly stored value
+     */
     CompletableFuture<V> computeIfAbsent(K key, Function<? super K, ? extends V> function);
 
-    /** See {@link DistributedMap#merge}. */
+    /**
+     * Adds an entry, or atomically combines the given value with the existing value. This method is the asynchronous
+     * form of {@link DistributedMap#merge}.
+     *
+     * @param key the key to update
+     * @param value the value to store if there is no entry, or else to combine with the existing value
+     * @param function receives the existing value and {@code value}; returns the new value, or null to remove the entry
+     * @return a future that completes with the new value, or an empty optional if the entry was removed
+     */
     CompletableFuture<Optional<V>> merge(K key, V value, BiFunction<? super V, ? super V, @Nullable V> function);
 
-    /** See {@link DistributedMap#size}. */
+    /**
+     * Counts the entries. This method is the asynchronous form of {@link DistributedMap#size}.
+     *
+     * @return a future that completes with the number of entries
+     */
     CompletableFuture<Long> size();
 
-    /** See {@link DistributedMap#clear}. */
+    /**
+     * Removes all entries. This method is the asynchronous form of {@link DistributedMap#clear}.
+     *
+     * @return a future that completes when the operation has finished
+     */
     CompletableFuture<Void> clear();
 }

@@ -7,72 +7,94 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Conditions and operations on keys of one slot that take effect together or not at all, as one linearizable step: the
- * operations run, in order, if every condition holds. Keys share a slot when their {@code {hash tags}} are equal (see
- * {@link KeySlot}). Immutable; made by {@link #builder()}.
+ * A list of conditions and steps that is executed as one atomic, linearizable operation. If all conditions hold, the
+ * steps run in order. Otherwise, no step runs. Instances are immutable.
+ *
+ * <p>All keys must be in the same slot. To put keys in the same slot, give them the same {@linkplain KeySlot hash tag}:
+ *
+ * <pre>{@code
+ * Bytes order = Bytes.utf8("{ann}:order:17");
+ * Batch batch = Batch.builder()
+ *         .require(order, Condition.absent())
+ *         .put(order, Bytes.utf8("2 books"))
+ *         .increment(Bytes.utf8("{ann}:orders"), 1)
+ *         .build();
+ * boolean applied = node.store().execute(batch).applied();
+ * }</pre>
+ *
+ * @see KeyValueStore#execute
  */
 public final class Batch {
 
     /**
-     * One step of a batch. Not sealed, as later versions add kinds; only those that the builder makes are in a batch.
+     * One step of a batch. This interface is not sealed, because later releases may add kinds of steps. A batch
+     * contains only the implementations that {@link Builder} creates.
      */
     public interface Action {
-        /** The key concerned. */
+        /**
+         * Returns the key that this step reads or changes.
+         *
+         * @return the key
+         */
         Bytes key();
     }
 
-    /** The kinds of steps that the first release has. There will be no more, so a switch over them stays exhaustive. */
+    /**
+     * The kinds of steps that exist since the first release. No kinds will be added to this interface, so a switch over
+     * its subtypes remains exhaustive. Newer kinds implement only {@link Action}.
+     */
     public sealed interface Step extends Action {
         @Override
         Bytes key();
     }
 
     /**
-     * Reads a key as it is at this point of the batch.
+     * A step that reads a key. The read sees the effects of the earlier steps of the batch.
      *
-     * @param key the key
+     * @param key the key to read
      */
     public record Get(Bytes key) implements Step {}
 
     /**
-     * Writes a key; when its own condition does not hold this step alone has no effect.
+     * A step that writes a key. If the condition in the options does not hold, this step has no effect, but the other
+     * steps still run.
      *
-     * @param key the key
-     * @param value the value
-     * @param options how
+     * @param key the key to write
+     * @param value the new value
+     * @param options the condition, the expiry, and whether to return the previous value
      */
     public record Put(Bytes key, Bytes value, PutOptions options) implements Step {}
 
     /**
-     * Deletes a key.
+     * A step that deletes a key.
      *
-     * @param key the key
+     * @param key the key to delete
      */
     public record Delete(Bytes key) implements Step {}
 
     /**
-     * Changes the expiry of a key.
+     * A step that changes the expiry of a key.
      *
-     * @param key the key
-     * @param expiry what it becomes
+     * @param key the key to change
+     * @param expiry the new expiry
      */
     public record Expire(Bytes key, Expiry expiry) implements Step {}
 
     /**
-     * Adds to the integer that a key holds, as {@link KeyValueStore#increment(Bytes, long, Expiry)} does; when the
-     * value is no integer, or the result does not fit, this step alone has no effect.
+     * A step that adds a number to a counter, like {@link KeyValueStore#increment(Bytes, long, Expiry)}. If the value
+     * is not an integer or the result would overflow, this step has no effect, but the other steps still run.
      *
-     * @param key the key
-     * @param delta what to add
-     * @param expiryOfNew the expiry that the key gets if it does not exist
+     * @param key the key of the counter
+     * @param delta the number to add
+     * @param expiryOfNew the expiry to set if the key does not exist
      */
     public record Increment(Bytes key, long delta, Expiry expiryOfNew) implements Action {}
 
     /**
-     * A condition of the whole batch.
+     * A condition that must hold for any step of the batch to run.
      *
-     * @param key the key
-     * @param condition what must hold before the first step
+     * @param key the key to check
+     * @param condition the condition that the key must meet before the first step
      */
     public record Requirement(Bytes key, Condition condition) {}
 
@@ -87,34 +109,53 @@ public final class Batch {
         this.steps = List.copyOf(steps);
     }
 
-    /** A new, empty builder. */
+    /**
+     * Returns a new builder.
+     *
+     * @return an empty builder
+     */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** The conditions, in the order given. */
+    /**
+     * Returns the conditions of this batch.
+     *
+     * @return an unmodifiable list, in the order in which the conditions were added
+     */
     public List<Requirement> requirements() {
         return requirements;
     }
 
-    /** The grants that have to be held. */
+    /**
+     * Returns the fences of the grants that must be held for this batch to take effect.
+     *
+     * @return an unmodifiable list of fences
+     */
     public List<Fence> fences() {
         return fences;
     }
 
-    /** The steps, in the order given. */
+    /**
+     * Returns the steps of this batch.
+     *
+     * @return an unmodifiable list, in the order in which the steps were added
+     */
     public List<Action> actions() {
         return steps;
     }
 
     /**
-     * As {@link #actions}, for code that knows only the kinds of {@link Step}.
+     * Returns the steps of this batch, for code that handles only the subtypes of {@link Step}. Prefer
+     * {@link #actions}, which supports every kind of step.
      *
-     * @throws UnsupportedOperationException if the batch has another kind, such as an {@link Increment}
+     * @return an unmodifiable list, in the order in which the steps were added
+     * @throws UnsupportedOperationException if the batch contains a newer kind of step, such as an {@link Increment}
      */
     public List<Step> steps() {
         if (!steps.stream().allMatch(Step.class::isInstance)) {
-            throw new UnsupportedOperationException("this batch has a newer kind of step: use actions()");
+            throw new UnsupportedOperationException(
+                    "steps() cannot return this batch's newer kinds of steps; use actions() instead");
         }
         return steps.stream().map(Step.class::cast).toList();
     }
@@ -137,7 +178,7 @@ public final class Batch {
         return "Batch[" + requirements.size() + " requirements, " + steps.size() + " steps]";
     }
 
-    /** Collects the parts of a batch. Not thread-safe. */
+    /** Builds a {@link Batch}. A builder is not thread-safe. */
     public static final class Builder {
 
         private final List<Requirement> requirements = new ArrayList<>();
@@ -146,7 +187,13 @@ public final class Batch {
 
         private Builder() {}
 
-        /** The batch takes effect only if {@code condition} holds for {@code key} before the first step. */
+        /**
+         * Adds a condition for the whole batch. The condition is checked before the first step runs.
+         *
+         * @param key the key to check
+         * @param condition the condition that the key must meet
+         * @return this builder
+         */
         public Builder require(Bytes key, Condition condition) {
             requirements.add(new Requirement(
                     Objects.requireNonNull(key, "key"), Objects.requireNonNull(condition, "condition")));
@@ -154,26 +201,48 @@ public final class Batch {
         }
 
         /**
-         * The batch takes effect only while this grant is held. That costs nothing if the name has the hash tag of the
-         * keys, and otherwise a transaction.
+         * Makes the batch take effect only if a lock, permit or leadership is still held. The check adds no cost if the
+         * fence's name has the same hash tag as the batch's keys. Otherwise, the batch is executed as a transaction
+         * across slots, which is slower.
+         *
+         * @param fence the fence of the grant that must be held
+         * @return this builder
          */
         public Builder require(Fence fence) {
             fences.add(Objects.requireNonNull(fence, "fence"));
             return this;
         }
 
-        /** Reads {@code key}. */
+        /**
+         * Adds a step that reads a key.
+         *
+         * @param key the key to read
+         * @return this builder
+         */
         public Builder get(Bytes key) {
             steps.add(new Get(Objects.requireNonNull(key, "key")));
             return this;
         }
 
-        /** Writes {@code key}, without expiry. */
+        /**
+         * Adds a step that sets the value of a key and removes any expiry.
+         *
+         * @param key the key to write
+         * @param value the new value
+         * @return this builder
+         */
         public Builder put(Bytes key, Bytes value) {
             return put(key, value, PutOptions.defaults());
         }
 
-        /** Writes {@code key}. */
+        /**
+         * Adds a step that sets the value of a key with the given options.
+         *
+         * @param key the key to write
+         * @param value the new value
+         * @param options the options; their condition applies only to this step
+         * @return this builder
+         */
         public Builder put(Bytes key, Bytes value, PutOptions options) {
             steps.add(new Put(
                     Objects.requireNonNull(key, "key"),
@@ -182,36 +251,71 @@ public final class Batch {
             return this;
         }
 
-        /** Adds {@code delta} to the integer that {@code key} holds; a new key does not expire. */
+        /**
+         * Adds a step that increments a counter. If the step creates the key, the key does not expire.
+         *
+         * @param key the key of the counter
+         * @param delta the number to add
+         * @return this builder
+         */
         public Builder increment(Bytes key, long delta) {
             return increment(key, delta, Expiry.never());
         }
 
-        /** Adds {@code delta} to the integer that {@code key} holds; a new key gets {@code expiryOfNew}. */
+        /**
+         * Adds a step that increments a counter and sets an expiry if the counter is new.
+         *
+         * @param key the key of the counter
+         * @param delta the number to add
+         * @param expiryOfNew the expiry to set if the key does not exist
+         * @return this builder
+         */
         public Builder increment(Bytes key, long delta, Expiry expiryOfNew) {
             steps.add(new Increment(
                     Objects.requireNonNull(key, "key"), delta, Objects.requireNonNull(expiryOfNew, "expiryOfNew")));
             return this;
         }
 
-        /** Deletes {@code key}. */
+        /**
+         * Adds a step that deletes a key.
+         *
+         * @param key the key to delete
+         * @return this builder
+         */
         public Builder delete(Bytes key) {
             steps.add(new Delete(Objects.requireNonNull(key, "key")));
             return this;
         }
 
-        /** Lets {@code key} expire after {@code duration}. */
+        /**
+         * Adds a step that sets a key to expire after the given duration.
+         *
+         * @param key the key to change
+         * @param duration the time to live
+         * @return this builder
+         * @throws IllegalArgumentException if {@link Expiry#after} rejects the duration
+         */
         public Builder expire(Bytes key, Duration duration) {
             return expire(key, Expiry.after(duration));
         }
 
-        /** Changes the expiry of {@code key}. */
+        /**
+         * Adds a step that changes the expiry of a key.
+         *
+         * @param key the key to change
+         * @param expiry the new expiry
+         * @return this builder
+         */
         public Builder expire(Bytes key, Expiry expiry) {
             steps.add(new Expire(Objects.requireNonNull(key, "key"), Objects.requireNonNull(expiry, "expiry")));
             return this;
         }
 
-        /** The batch as collected so far. */
+        /**
+         * Creates a batch from the conditions and steps that have been added so far.
+         *
+         * @return a new batch
+         */
         public Batch build() {
             return new Batch(requirements, steps, fences);
         }

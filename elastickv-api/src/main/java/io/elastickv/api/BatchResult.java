@@ -3,11 +3,16 @@ package io.elastickv.api;
 import java.util.List;
 
 /**
- * The outcome of a {@link Batch}.
+ * The result of executing a {@link Batch}. Each step has a {@link WriteResult}, whose meaning depends on the kind of
+ * step:
  *
- * @param applied whether every requirement held and the steps ran
- * @param results one for each step, in order; empty if the batch did not apply. A get has the value read as
- *     {@code previous} (and {@code applied} tells whether the key exists); an increment has the new value as
- *     {@code previous}, if it took effect; a put, delete or expire tells whether it did
+ * <ul>
+ *   <li>For a get, {@code applied} is true if the key exists, and {@code previous} is the value that was read.
+ *   <li>For an increment that took effect, {@code previous} is the <em>new</em> value of the counter.
+ *   <li>For a put, delete or expire, {@code applied} is true if the step took effect.
+ * </ul>
+ *
+ * @param applied whether all requirements held, so that the steps ran
+ * @param results the result of each step, in order; empty if the batch was not applied
  */
 public record BatchResult(boolean applied, List<WriteResult> results) {}

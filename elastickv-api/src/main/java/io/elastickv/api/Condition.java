@@ -3,74 +3,116 @@ package io.elastickv.api;
 import java.time.Instant;
 import java.util.Optional;
 
-/** What must be true of a key for a write to take effect. Immutable. */
+/**
+ * A condition that a key must meet for a write to take effect. Instances are immutable.
+ *
+ * <pre>{@code
+ * Bytes key = Bytes.utf8("job:17");
+ * boolean deleted = node.store().delete(key, Condition.valueIs(Bytes.utf8("done"))).applied();
+ * }</pre>
+ *
+ * @see PutOptions#when
+ * @see Batch.Builder#require(Bytes, Condition)
+ */
 public sealed interface Condition {
 
-    /** Always true. */
+    /** A condition that always holds. */
     record Always() implements Condition {}
 
-    /** The key does not exist. */
+    /** A condition that holds if the key does not exist. */
     record Absent() implements Condition {}
 
-    /** The key exists. */
+    /** A condition that holds if the key exists. */
     record Present() implements Condition {}
 
     /**
-     * The key exists with this version.
+     * A condition that holds if the key has the given version.
      *
-     * @param version see {@link VersionedValue#version()}
+     * @param version the expected {@linkplain VersionedValue#version() version}, or 0 if the key must not exist
      */
     record VersionIs(long version) implements Condition {}
 
     /**
-     * The key exists with this value.
+     * A condition that holds if the key exists and has the given value.
      *
-     * @param value compared byte by byte
+     * @param value the expected value, which is compared byte by byte
      */
     record ValueIs(Bytes value) implements Condition {}
 
     /**
-     * The key exists with this version and expires at this time: neither value nor expiry has changed.
+     * A condition that holds if the key exists and has the given version and expiry time. In other words, neither the
+     * value nor the expiry has changed.
      *
-     * @param version see {@link VersionedValue#version()}
-     * @param expiresAt see {@link VersionedValue#expiresAt()}
+     * @param version the expected {@linkplain VersionedValue#version() version}
+     * @param expiresAt the expected expiry time, or empty if the key must have no expiry
      */
     record Unchanged(long version, Optional<Instant> expiresAt) implements Condition {}
 
-    /** Always true. */
+    /**
+     * Returns a condition that always holds.
+     *
+     * @return the condition
+     */
     static Condition always() {
         return Conditions.ALWAYS;
     }
 
-    /** The key does not exist. */
+    /**
+     * Returns a condition that holds if the key does not exist.
+     *
+     * @return the condition
+     */
     static Condition absent() {
         return Conditions.ABSENT;
     }
 
-    /** The key exists. */
+    /**
+     * Returns a condition that holds if the key exists.
+     *
+     * @return the condition
+     */
     static Condition present() {
         return Conditions.PRESENT;
     }
 
-    /** The key exists with this version. */
+    /**
+     * Returns a condition that holds if the key has the given version.
+     *
+     * @param version the expected {@linkplain VersionedValue#version() version}, or 0 if the key must not exist
+     * @return the condition
+     */
     static Condition versionIs(long version) {
         return new VersionIs(version);
     }
 
     /**
-     * The key exists with the value and the expiry that were seen. A change of the expiry alone leaves the version as
-     * it is.
+     * Returns a condition that holds if neither the value nor the expiry of the key has changed since a read.
+     * {@link #versionIs} does not detect a change to only the expiry, because such a change keeps the version.
+     *
+     * @param seen the result of the earlier read
+     * @return the condition
      */
     static Condition unchanged(VersionedValue seen) {
         return new Unchanged(seen.version(), seen.expiresAt());
     }
 
-    /** As {@link #unchanged(VersionedValue)}. */
+    /**
+     * Returns a condition that holds if neither the value nor the expiry of the key has changed since its metadata was
+     * read.
+     *
+     * @param seen the result of an earlier call to {@link KeyValueStore#metadata}
+     * @return the condition
+     */
     static Condition unchanged(KeyInfo seen) {
         return new Unchanged(seen.version(), seen.expiresAt());
     }
 
-    /** The key exists with this value. */
+    /**
+     * Returns a condition that holds if the key exists and has the given value.
+     *
+     * @param value the expected value
+     * @return the condition
+     */
     static Condition valueIs(Bytes value) {
         return new ValueIs(value);
     }

@@ -1,6 +1,6 @@
 package io.elastickv.api;
 
-/** The conditions without a parameter, shared. */
+/** Holds the shared instances of the conditions that have no parameters. */
 final class Conditions {
 
     static final Condition ALWAYS = new Condition.Always();

@@ -4,34 +4,109 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Locks, semaphores, latches and elections of the whole cluster. They need no creation; names have up to 1,024 bytes,
- * and all but latches share them. What a node holds or waits for ends when the node is closed, or a lease after it was
- * last heard. Thread-safe.
+ * Provides cluster-wide locks, semaphores, latches and leader elections. Obtain an instance from
+ * {@link ElastickvNode#coordination()}. Implementations are thread-safe.
+ *
+ * <pre>{@code
+ * try (Grant grant = node.coordination().mutex("report").acquire()) {
+ *     // The write takes effect only if this node still holds the lock.
+ *     node.store().execute(Batch.builder()
+ *             .require(grant.fence())
+ *             .put(Bytes.utf8("report"), Bytes.utf8("done"))
+ *             .build());
+ * }
+ * }</pre>
+ *
+ * <p>These objects are identified by name and do not have to be created first. A name has 1 to 1,024 bytes in UTF-8.
+ * Locks, semaphores and elections share one namespace, and latches have their own.
+ *
+ * <p>A node holds its locks, permits and leaderships under a lease, which the node renews automatically. When the node
+ * is closed, they are released and the node's waiting requests are withdrawn. If the node crashes or is cut off from
+ * the cluster, the same happens when the lease expires. A holder can therefore lose a lock without noticing in time;
+ * use a {@link Fence} to protect against that.
  */
 public interface Coordination {
-    /** The same with another lease, from a second to a day. Default: 10 s. */
+    /**
+     * Returns a view that uses a different lease duration. The lease duration determines how long a lock stays held
+     * after its holder's node stops responding. The default is 10 seconds.
+     *
+     * @param lease the lease duration, from 1 second to 1 day
+     * @return a view with the given lease duration
+     * @throws IllegalArgumentException if the duration is out of range
+     */
     Coordination withLease(Duration lease);
 
-    /** A reentrant lock: the write lock of {@link #readWriteLock}. */
+    /**
+     * Returns a reentrant lock that is held by a thread. This lock is the write lock of the {@link #readWriteLock} with
+     * the same name.
+     *
+     * @param name the name of the lock
+     * @return the lock, which this method does not acquire
+     * @throws InvalidRequestException if the name is empty or too long
+     */
     default FencedLock lock(String name) {
         return readWriteLock(name).writeLock();
     }
 
-    /** A lock with a side for readers. */
+    /**
+     * Returns a lock that can be held by many readers or by one writer.
+     *
+     * @param name the name of the lock
+     * @return the read-write lock, which this method does not acquire
+     * @throws InvalidRequestException if the name is empty or too long
+     */
     FencedReadWriteLock readWriteLock(String name);
 
-    /** The lock of this name as a semaphore of one permit: not reentrant, and any thread may give it back. */
+    /**
+     * Returns the {@link #lock} with the given name as a semaphore that has one permit. In this form, the lock is not
+     * reentrant, and any thread may release the lock by closing the {@link Grant}.
+     *
+     * @param name the name of the lock
+     * @return a semaphore with one permit
+     * @throws InvalidRequestException if the name is empty or too long
+     */
     DistributedSemaphore mutex(String name);
 
-    /** All who use it at a time have to name the same number of permits. */
+    /**
+     * Returns a semaphore. All callers that use the semaphore at the same time must pass the same number of permits.
+     *
+     * @param name the name of the semaphore
+     * @param permits the total number of permits
+     * @return the semaphore
+     * @throws IllegalArgumentException if {@code permits} is less than 1
+     * @throws InvalidRequestException if the name is empty or too long
+     */
     DistributedSemaphore semaphore(String name, int permits);
 
-    /** A latch that begins at {@code count}; all who use it have to name the same. */
+    /**
+     * Returns a countdown latch. All callers that use the latch must pass the same initial count.
+     *
+     * @param name the name of the latch
+     * @param count the initial count
+     * @return the latch
+     * @throws IllegalArgumentException if {@code count} is negative
+     * @throws InvalidRequestException if the name is empty or too long
+     */
     DistributedLatch latch(String name, long count);
 
-    /** Stands for election; returns at once. */
+    /**
+     * Enters this node as a candidate in a leader election. This method returns immediately.
+     *
+     * @param name the name of the election
+     * @param listener is notified when this node gains or loses the leadership
+     * @return the candidacy, which the caller closes to withdraw from the election
+     * @throws InvalidRequestException if the name is empty or too long
+     */
     Election elect(String name, Election.Listener listener);
 
-    /** The name of the node that leads an election, or has held a lock or permits for longest. */
+    /**
+     * Returns the node that leads an election or holds a lock or semaphore. If there are several holders, this method
+     * returns the node that has been a holder the longest.
+     *
+     * @param name the name of the election, lock or semaphore
+     * @return the name of the node, or an empty optional if there is no holder
+     * @throws InvalidRequestException if the name is empty or too long
+     * @throws UnavailableException if the cluster cannot be reached within the request timeout
+     */
     Optional<String> holder(String name);
 }

@@ -2,17 +2,43 @@ package io.elastickv.api;
 
 import java.time.Duration;
 
-/** A count that others wait to become zero. It belongs to no node, and stays until it is reset. Thread-safe. */
+/**
+ * A cluster-wide countdown latch, which lets threads on any node wait until a count reaches zero. Obtain a latch from
+ * {@link Coordination#latch}. Implementations are thread-safe.
+ *
+ * <pre>{@code
+ * DistributedLatch loaded = node.coordination().latch("loaded", 3);
+ * loaded.countDown(); // on each of three nodes
+ * boolean allLoaded = loaded.await(Duration.ofMinutes(1));
+ * }</pre>
+ *
+ * <p>The count is kept in the store and does not belong to any node. The count remains stored until {@link #reset} is
+ * called. Operations can fail with the exceptions described in {@link KeyValueStore}.
+ */
 public interface DistributedLatch {
-    /** Counts one down, unless it is zero; returns what is left. */
+    /**
+     * Decrements the count, unless the count is already zero.
+     *
+     * @return the remaining count
+     */
     long countDown();
 
-    /** What is left. */
+    /**
+     * Returns the current count.
+     *
+     * @return the remaining count
+     */
     long count();
 
-    /** Waits at most so long, and returns whether it has become zero. */
+    /**
+     * Waits until the count is zero.
+     *
+     * @param wait the maximum time to wait
+     * @return {@code true} if the count reached zero, or {@code false} if the waiting time elapsed first
+     * @throws InterruptedException if the thread is interrupted while waiting
+     */
     boolean await(Duration wait) throws InterruptedException;
 
-    /** Deletes what is stored, so that it has its first count again. */
+    /** Resets the latch to its initial count by deleting its stored state. */
     void reset();
 }

@@ -10,124 +10,311 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A named map of objects in the store, with the guarantees and exceptions of {@link KeyValueStore}. It needs no
- * creation, and what concerns all its entries costs what it holds. Neither keys nor values may be null;
- * {@link CodecException} says if one cannot be read. Thread-safe.
+ * A named map of Java objects that is stored in the cluster. Obtain a map from {@link ElastickvNode#map}; there is no
+ * separate step to create the map. Implementations are thread-safe.
+ *
+ * <pre>{@code
+ * DistributedMap<String, Long> visits = node.map("visits", Codecs.utf8(), Codecs.int64());
+ * visits.put("ann", 1L);
+ * visits.merge("ann", 1L, Long::sum);
+ * long count = visits.get("ann").orElse(0L); // 2
+ * }</pre>
+ *
+ * <p>Each entry is an ordinary key of the store, so operations have the guarantees and exceptions described in
+ * {@link KeyValueStore}. Keys and values must not be null. An operation throws {@link CodecException} if a stored key
+ * or value cannot be decoded.
+ *
+ * <p>{@link #size}, {@link #clear} and {@link #entries()} take time proportional to the size of this map, not of the
+ * whole store.
+ *
+ * @param <K> the type of the keys
+ * @param <V> the type of the values
  */
 public interface DistributedMap<K, V> {
-    /** Its name. */
+    /**
+     * Returns the name of this map.
+     *
+     * @return the name that was passed to {@link ElastickvNode#map}
+     */
     String name();
 
-    /** The same map with futures. */
+    /**
+     * Returns a view of this map whose operations return futures.
+     *
+     * @return the asynchronous view, which has the same timeout, expiry and maximum size
+     */
     AsyncDistributedMap<K, V> async();
 
-    /** The same map with another limit on each call. Calls on many entries have it for each page. */
+    /**
+     * Returns a view of this map with a different timeout. For operations that process many entries page by page, the
+     * timeout applies to each page.
+     *
+     * @param timeout the maximum duration of each operation
+     * @return a view with the given timeout
+     * @throws IllegalArgumentException if {@code timeout} is not positive
+     */
     DistributedMap<K, V> withTimeout(Duration timeout);
 
     /**
-     * The same map, whose writes all set this expiry. Without one the puts remove an expiry, and
-     * {@link #compareAndSet}, {@link #compute} and {@link #merge} keep it.
+     * Returns a view of this map that sets the given expiry on every entry that it writes.
+     *
+     * <p>Without this setting, {@link #put}, {@link #putAll} and {@link #getAndPut} remove an entry's expiry, while
+     * {@link #compareAndSet}, {@link #compute} and {@link #merge} keep the expiry.
+     *
+     * @param expiry the expiry for all writes through the view
+     * @return a view with the given expiry
      */
     DistributedMap<K, V> withExpiry(Expiry expiry);
 
     /**
-     * The same map as a cache: soon after writes through it have made it larger, about those entries are removed that
-     * were written longest ago, down to nine tenths of {@code entries}. Writers who are faster than that are slowed
-     * down.
+     * Returns a view of this map that limits the number of entries, for use as a cache.
+     *
+     * <p>When writes through the view make the map larger than the limit, entries are evicted in the background until
+     * the map is at 90 % of the limit. Eviction removes approximately the least recently written entries. The map can
+     * exceed the limit temporarily, and writers that outpace eviction are slowed down.
+     *
+     * @param entries the maximum number of entries
+     * @return a view with the given limit
      */
     DistributedMap<K, V> withMaxSize(long entries);
 
-    /** The value; empty if there is none. */
+    /**
+     * Reads the value of a key.
+     *
+     * @param key the key to read
+     * @return the value, or an empty optional if the map does not contain the key
+     */
     Optional<V> get(K key);
 
-    /** The value with its version and expiry. */
+    /**
+     * Reads the value of a key together with its version and expiry.
+     *
+     * @param key the key to read
+     * @return the versioned value, or an empty optional if the map does not contain the key
+     */
     Optional<Versioned<V>> getVersioned(K key);
 
-    /** Whether there is a value, which is not transferred. */
+    /**
+     * Checks whether the map contains a key, without transferring the value.
+     *
+     * @param key the key to look for
+     * @return {@code true} if the map contains the key
+     */
     boolean containsKey(K key);
 
-    /** The values that exist, each as of its own moment. */
+    /**
+     * Reads the values of several keys. The keys may be read at different times, so the result is not a consistent
+     * snapshot.
+     *
+     * @param keys the keys to read
+     * @return the keys that exist and their values
+     */
     Map<K, V> getAll(Collection<? extends K> keys);
 
-    /** Writes, and returns the new version. */
+    /**
+     * Sets the value of a key.
+     *
+     * @param key the key to write
+     * @param value the new value
+     * @return the new version of the entry
+     */
     long put(K key, V value);
 
-    /** Writes each by itself; {@link OutcomeUnknownException} says if a part may be written. */
+    /**
+     * Sets the values of several keys. Each entry is written separately, so the operation as a whole is not atomic.
+     *
+     * @param entries the keys and their new values
+     * @throws OutcomeUnknownException if the operation failed after some of the entries may have been written
+     */
     void putAll(Map<? extends K, ? extends V> entries);
 
-    /** Writes if there is no value, and returns whether it did. */
+    /**
+     * Adds an entry if the map does not contain the key.
+     *
+     * @param key the key to add
+     * @param value the value
+     * @return {@code true} if the entry was added
+     */
     boolean putIfAbsent(K key, V value);
 
-    /** Writes, and returns the value before. */
+    /**
+     * Sets the value of a key and returns the previous value.
+     *
+     * @param key the key to write
+     * @param value the new value
+     * @return the previous value, or an empty optional if the map did not contain the key
+     */
     Optional<V> getAndPut(K key, V value);
 
-    /** Writes if the key has this version, or for 0 does not exist; returns whether it did. */
+    /**
+     * Sets the value of a key if the entry has the expected version.
+     *
+     * @param key the key to write
+     * @param expectedVersion the {@linkplain Versioned#version() version} that the entry must have, or 0 if the entry
+     *     must not exist
+     * @param value the new value
+     * @return {@code true} if the value was written
+     */
     boolean compareAndSet(K key, long expectedVersion, V value);
 
-    /** Removes, and returns whether there was a value. */
+    /**
+     * Removes an entry.
+     *
+     * @param key the key to remove
+     * @return {@code true} if the map contained the key
+     */
     boolean remove(K key);
 
-    /** Removes if the key has this version; returns whether it did. */
+    /**
+     * Removes an entry if the entry has the expected version.
+     *
+     * @param key the key to remove
+     * @param expectedVersion the {@linkplain Versioned#version() version} that the entry must have
+     * @return {@code true} if the entry was removed
+     */
     boolean compareAndRemove(K key, long expectedVersion);
 
-    /** Removes, and returns the value before. */
+    /**
+     * Removes an entry and returns its value.
+     *
+     * @param key the key to remove
+     * @return the previous value, or an empty optional if the map did not contain the key
+     */
     Optional<V> getAndRemove(K key);
 
-    /** Removes each by itself, and returns how many existed. */
+    /**
+     * Removes several entries. The operation as a whole is not atomic.
+     *
+     * @param keys the keys to remove
+     * @return the number of entries that existed
+     * @throws OutcomeUnknownException if the operation failed after some of the entries may have been removed
+     */
     long removeAll(Collection<? extends K> keys);
 
-    /** Changes when a key expires, and returns whether it exists. */
+    /**
+     * Changes the expiry of an entry.
+     *
+     * @param key the key of the entry
+     * @param expiry the new expiry, which must not be {@link Expiry#keep()}
+     * @return {@code true} if the map contained the key
+     * @throws InvalidRequestException if {@code expiry} is {@link Expiry#keep()}
+     */
     boolean expire(K key, Expiry expiry);
 
     /**
-     * Replaces the value by what {@code function} makes of it, atomically, and returns that; null stands for none. The
-     * function runs here, and again if the key has changed meanwhile, so it must have no side effects. One result takes
-     * effect, once. Calls that have met on a key take turns from then on; if its turn does not come in time,
-     * {@link OverloadedException} says so.
+     * Atomically replaces the value of a key with the result of a function.
+     *
+     * <p>The function runs in this process. If another operation changes the entry in the meantime, the function runs
+     * again, so it must not have side effects. Only one of its results takes effect, and only once. After a conflict,
+     * this node's computations on the key wait in a queue instead of competing.
+     *
+     * @param key the key to update
+     * @param function receives the key and the current value, which is null if there is no entry; returns the new
+     *     value, or null to remove the entry
+     * @return the new value, or an empty optional if the function returned null
+     * @throws OverloadedException if the computation waited in the queue until its timeout
      */
     Optional<V> compute(K key, BiFunction<? super K, @Nullable V, @Nullable V> function);
 
     /**
-     * The value, which {@code function} makes if there is none. Several callers may run theirs; all get the same value.
+     * Returns the value of a key, and first creates the value if the map does not contain the key. Concurrent callers
+     * may each run their function, but only one result is stored, and all callers receive that result.
+     *
+     * @param key the key to read or add
+     * @param function creates the value from the key; must not return null
+     * @return the existing or newly stored value
      */
     V computeIfAbsent(K key, Function<? super K, ? extends V> function);
 
-    /** Writes {@code value} if there is none, and otherwise {@linkplain #compute computes} with the old one and it. */
+    /**
+     * Adds an entry, or atomically combines the given value with the existing value. As with {@link #compute}, the
+     * function may run several times and must not have side effects.
+     *
+     * @param key the key to update
+     * @param value the value to store if there is no entry, or else to combine with the existing value
+     * @param function receives the existing value and {@code value}; returns the new value, or null to remove the entry
+     * @return the new value, or an empty optional if the entry was removed
+     * @throws OverloadedException if contention on the key prevented the update within the timeout
+     */
     Optional<V> merge(K key, V value, BiFunction<? super V, ? super V, @Nullable V> function);
 
-    /** Counts the entries, shard by shard. */
+    /**
+     * Counts the entries. The shards are counted at different times, so the count is not exact while the map is being
+     * changed.
+     *
+     * @return the number of entries
+     */
     long size();
 
-    /** Removes the entries one by one; those that are written meanwhile may stay. */
+    /**
+     * Removes all entries. The operation is not atomic, and entries that are written concurrently may remain.
+     *
+     * @throws OutcomeUnknownException if the operation failed after some of the entries may have been removed
+     */
     void clear();
 
-    /** All entries, page by page and in no particular order. One that exists throughout is there exactly once. */
+    /**
+     * Returns all entries, in no particular order. An entry that exists during the whole iteration is returned exactly
+     * once.
+     *
+     * @return an iterable that fetches the entries page by page
+     */
     Iterable<Map.Entry<K, V>> entries();
 
-    /** As {@link #entries()}, those whose encoded key begins with the encoded {@code prefix}. */
+    /**
+     * Returns the entries whose encoded key starts with the encoded prefix. The guarantees are the same as for
+     * {@link #entries()}.
+     *
+     * @param prefix the prefix, which is encoded with the map's key codec
+     * @return an iterable that fetches the matching entries page by page
+     */
     Iterable<Map.Entry<K, V>> entries(K prefix);
 
     /**
-     * All entries as they were at one moment, with all or nothing of each transaction; at the cost of
-     * {@link Backups#scan}.
+     * Reads a consistent snapshot of all entries. The snapshot contains either all or none of the changes that a
+     * transaction made to this map. This method is as expensive as {@link Backups#scan}.
+     *
+     * @return a copy of the entries
      */
     Map<K, V> snapshot();
 
     /**
-     * A view for code that takes a map. Values are copies, compared with {@code equals}; iterators are weakly
-     * consistent.
+     * Returns a view of this map for code that expects a {@link ConcurrentMap}. The view returns copies of the stored
+     * values and compares values with {@code equals}. Its iterators are weakly consistent.
+     *
+     * @return a view that reads and writes this map
      */
     ConcurrentMap<K, V> asMap();
 
-    /** The changes of all entries. */
+    /**
+     * Returns a watch for changes to any entry of this map.
+     *
+     * @return the watch
+     */
     Watch<K, V> watch();
 
-    /** The changes of one entry. */
+    /**
+     * Returns a watch for changes to one entry.
+     *
+     * @param key the key of the entry
+     * @return the watch
+     */
     Watch<K, V> watch(K key);
 
-    /** Keeps up to so many entries that were read in this process, until it is closed. */
+    /**
+     * Creates a near cache, which keeps entries in this process after they have been read through the cache.
+     *
+     * @param maxEntries the maximum number of entries to keep
+     * @return the near cache, which the caller must close
+     */
     NearCache<K, V> cached(int maxEntries);
 
-    /** Under which key the store has an entry, such as for a {@link Batch}. */
+    /**
+     * Returns the key under which an entry is stored in the {@link KeyValueStore}. Use this method to access an entry
+     * in a {@link Batch}, for example.
+     *
+     * @param key the key of the entry
+     * @return the corresponding key of the store
+     */
     Bytes storeKey(K key);
 }

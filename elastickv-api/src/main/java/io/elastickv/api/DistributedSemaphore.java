@@ -4,26 +4,64 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Permits that are granted in the order in which they were asked for. Not reentrant. A call throws
- * {@link NotAppliedException} if it cannot join the queue within the request timeout; once there it waits out any
- * outage. Thread-safe.
+ * A fair, cluster-wide semaphore. Permits are granted in the order in which they were requested. The semaphore is not
+ * reentrant. Obtain a semaphore from {@link Coordination#semaphore} or {@link Coordination#mutex}. Implementations are
+ * thread-safe.
+ *
+ * <pre>{@code
+ * DistributedSemaphore exports = node.coordination().semaphore("exports", 3);
+ * try (Grant permit = exports.acquire()) {
+ *     // At most three callers in the cluster hold a permit at the same time.
+ * }
+ * }</pre>
+ *
+ * <p>A request for permits first joins a queue that is stored in the cluster. If the request cannot join the queue
+ * within the node's request timeout, the method throws {@link NotAppliedException}. After joining the queue, the
+ * request keeps waiting even while the cluster is unavailable.
  */
 public interface DistributedSemaphore {
-    /** Waits for one permit. */
+    /**
+     * Acquires one permit, waiting as long as necessary.
+     *
+     * @return the grant, which the caller closes to release the permit
+     * @throws InterruptedException if the thread is interrupted while waiting
+     */
     default Grant acquire() throws InterruptedException {
         return acquire(1);
     }
 
-    /** Waits for so many permits. */
+    /**
+     * Acquires the given number of permits, waiting as long as necessary.
+     *
+     * @param permits the number of permits to acquire
+     * @return the grant, which the caller closes to release the permits
+     * @throws IllegalArgumentException if {@code permits} is less than 1 or more than the semaphore has in total
+     * @throws InterruptedException if the thread is interrupted while waiting
+     */
     Grant acquire(int permits) throws InterruptedException;
 
-    /** As {@link #tryAcquire(int, Duration)}, one permit. */
+    /**
+     * Acquires one permit if a permit becomes available within the waiting time. See {@link #tryAcquire(int,
+     * Duration)}.
+     *
+     * @param wait the time to wait
+     * @return the grant, or an empty optional if the waiting time elapsed
+     * @throws InterruptedException if the thread is interrupted while waiting
+     */
     default Optional<Grant> tryAcquire(Duration wait) throws InterruptedException {
         return tryAcquire(1, wait);
     }
 
     /**
-     * Waits so long, and up to a second more if the cluster is slow; with zero it succeeds only if nobody else waits.
+     * Acquires the given number of permits if they become available within the waiting time. If the cluster is slow,
+     * this method may take up to one second longer. With a waiting time of zero, the request succeeds only if the
+     * permits are free and no other request is waiting.
+     *
+     * @param permits the number of permits to acquire
+     * @param wait the time to wait
+     * @return the grant, or an empty optional if the waiting time elapsed
+     * @throws IllegalArgumentException if {@code permits} is less than 1 or more than the semaphore has in total
+     * @throws InterruptedException if the thread is interrupted while waiting
      */
     Optional<Grant> tryAcquire(int permits, Duration wait) throws InterruptedException;
 }

@@ -3,8 +3,25 @@ package io.elastickv.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The root of what operations throw; its two branches tell what is known of the effect: {@link NotAppliedException}
- * (none) and {@link OutcomeUnknownException}. Messages name slot, shard and node, never the user's data.
+ * The base class of the exceptions that report a failed operation. The two direct subclasses indicate what is known
+ * about the operation's effect:
+ *
+ * <ul>
+ *   <li>{@link NotAppliedException}: the operation had no effect.
+ *   <li>{@link OutcomeUnknownException}: the operation may or may not take effect.
+ * </ul>
+ *
+ * <pre>{@code
+ * try {
+ *     node.store().increment(Bytes.utf8("orders"), 1);
+ * } catch (NotAppliedException e) {
+ *     // The counter was not incremented.
+ * } catch (OutcomeUnknownException e) {
+ *     // The counter may have been incremented, so a retry could count twice.
+ * }
+ * }</pre>
+ *
+ * <p>Messages identify the slot, shard and node, but never contain the application's data.
  */
 public abstract sealed class ElastickvException extends RuntimeException
         permits NotAppliedException, OutcomeUnknownException {

@@ -3,89 +3,159 @@ package io.elastickv.api;
 import java.time.Duration;
 
 /**
- * A node running in this process: the way to the store and to the cluster. Thread-safe.
+ * A cluster node that runs in this process, and the entry point to the API. Start a node with
+ * {@code io.elastickv.embedded.Elastickv}, share the node within the application, and close it at shutdown.
+ * Implementations are thread-safe.
  *
- * <p>Closing it hands its leaderships over, completes pending calls with an error and releases its threads, files and
- * ports; it is idempotent.
+ * <pre>{@code
+ * try (ElastickvNode node = Elastickv.builder().name("n1").dataDirectory(Path.of("data")).start()) {
+ *     node.store().put(Bytes.utf8("hello"), Bytes.utf8("world"));
+ *     node.map("visits", Codecs.utf8(), Codecs.int64()).merge("ann", 1L, Long::sum);
+ * }
+ * }</pre>
+ *
+ * <p>Some methods have a default implementation that throws {@link UnsupportedOperationException}, so that
+ * implementations written for an earlier release still compile. The nodes that the library creates support all methods.
  */
 public interface ElastickvNode extends AutoCloseable {
 
-    /** The name of this node, unique in the cluster. */
+    /**
+     * Returns the name of this node.
+     *
+     * @return the name, which is unique in the cluster
+     */
     String name();
 
-    /** The store, blocking. */
+    /**
+     * Returns the blocking interface to the cluster's keys and values.
+     *
+     * @return the store
+     */
     KeyValueStore store();
 
-    /** The store with futures. */
+    /**
+     * Returns the asynchronous interface to the cluster's keys and values.
+     *
+     * @return the asynchronous store
+     */
     default AsyncKeyValueStore asyncStore() {
         return store().async();
     }
 
-    /** The map of this name, which may be any text of up to 256 characters. */
+    /**
+     * Returns the map with the given name. A map does not have to be created first, and the same name refers to the
+     * same map on every node.
+     *
+     * @param <K> the type of the keys
+     * @param <V> the type of the values
+     * @param name the name of the map, which may be any string of 1 to 256 characters
+     * @param keys the codec that converts keys to and from bytes
+     * @param values the codec that converts values to and from bytes
+     * @return the map
+     * @throws InvalidRequestException if the name is empty or too long
+     */
     default <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
         throw new UnsupportedOperationException("map");
     }
 
-    /** The changes of a key of the store. */
+    /**
+     * Returns a watch for changes to one key of the store.
+     *
+     * @param key the key to watch
+     * @return the watch
+     */
     default Watch<Bytes, Bytes> watch(Bytes key) {
         throw new UnsupportedOperationException("watch");
     }
 
-    /** The changes of all keys that begin so. Their state, after a reset, takes a scan of the whole store. */
+    /**
+     * Returns a watch for changes to all keys that start with a prefix. When the watch has to deliver the current
+     * values of those keys, such as after a reset, the watch scans the whole store.
+     *
+     * @param prefix the prefix of the keys to watch
+     * @return the watch
+     */
     default Watch<Bytes, Bytes> watchPrefix(Bytes prefix) {
         throw new UnsupportedOperationException("watchPrefix");
     }
 
-    /** Locks, semaphores, latches and elections. */
+    /**
+     * Returns the interface to the cluster's locks, semaphores, latches and leader elections.
+     *
+     * @return the coordination interface, with the default lease duration
+     */
     default Coordination coordination() {
         throw new UnsupportedOperationException("coordination");
     }
 
-    /** Functions that run where their key is. */
+    /**
+     * Returns the interface for registering and calling functions that run on the leader of a key's shard.
+     *
+     * @return the functions of this node
+     */
     default Functions functions() {
         throw new UnsupportedOperationException("functions");
     }
 
-    /** The cluster as this node sees it. */
+    /**
+     * Returns this node's view of the cluster, which shows nodes, shards and load.
+     *
+     * @return the cluster view
+     */
     ClusterView cluster();
 
     /**
-     * Changes the cluster, as an operator does.
+     * Returns the interface for administrative changes to the cluster, such as draining a node.
      *
-     * @throws UnsupportedOperationException by a node that was written before there was this method
+     * @return the administration interface
+     * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default ClusterAdmin admin() {
         throw new UnsupportedOperationException("admin");
     }
 
-    /** Writes and restores backups of the whole cluster. */
+    /**
+     * Returns the interface for creating and restoring backups of the whole cluster.
+     *
+     * @return the backup interface
+     */
     Backups backups();
 
-    /** What the node has done with its disk so far. Cheap, but not free: for figures a few times a second. */
+    /**
+     * Returns this node's current counters for its log, checkpoints and snapshots. This method is cheap enough to call
+     * a few times per second.
+     *
+     * @return the current values of the counters
+     */
     NodeMetrics metrics();
 
     /**
-     * What the node has sent to shards so far.
+     * Returns the current counters for the operations that this node has sent to shards.
      *
-     * @throws UnsupportedOperationException by a node that was written before there was this method
+     * @return the current values of the counters
+     * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default CallMetrics callMetrics() {
         throw new UnsupportedOperationException("callMetrics");
     }
 
     /**
-     * Waits until the cluster has formed and this node knows a leader of every shard; if it came back with an empty
-     * directory, also until its replicas are made anew. Nothing has to wait for it: operations wait by themselves, each
-     * until its own timeout.
+     * Waits until the cluster has formed and this node knows the leader of every shard. If the node was restarted with
+     * an empty data directory, this method also waits until the node's replicas have been rebuilt.
      *
-     * <p>A deployment that restarts one node after the other asks {@link ClusterView#readiness} in between.
+     * <p>Calling this method is optional, because each operation waits for the cluster up to its own timeout. During a
+     * rolling restart, check {@link ClusterView#readiness} before moving on to the next node.
      *
-     * @throws UnavailableException if that is not so within {@code timeout}, or the node has failed; the message says
-     *     what is missing
+     * @param timeout the maximum time to wait
+     * @throws UnavailableException if the node is not ready within the timeout or has failed; the message states what
+     *     is missing
      */
     void awaitReady(Duration timeout);
 
-    /** Leaves the cluster's network and releases everything; idempotent. */
+    /**
+     * Stops this node. The node transfers the leadership of its shards to other nodes, fails its pending operations,
+     * disconnects from the cluster, and releases its threads, files and ports. Closing a node again has no effect.
+     */
     @Override
     void close();
 }

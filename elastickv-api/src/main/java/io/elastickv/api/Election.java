@@ -2,22 +2,56 @@ package io.elastickv.api;
 
 import java.util.Optional;
 
-/** A candidacy of this node. After a lost leadership it stands again, until it is closed. Thread-safe. */
+/**
+ * This node's candidacy in a leader election, as returned by {@link Coordination#elect}. If the node loses the
+ * leadership, the node becomes a candidate again until the election is closed. Implementations are thread-safe.
+ *
+ * <pre>{@code
+ * Election election = node.coordination().elect("scheduler", new Election.Listener() {
+ *     public void elected(Fence fence) {
+ *         // Start the leader's work on another thread.
+ *     }
+ *
+ *     public void deposed() {
+ *         // Stop the leader's work.
+ *     }
+ * });
+ * }</pre>
+ */
 public interface Election extends AutoCloseable {
-    /** Called in turns, on a thread of the election. A method that throws gives the leadership up. */
+    /**
+     * Receives changes of this node's leadership. The two methods are called alternately on a thread that belongs to
+     * the election. If a method throws an exception, the node gives up the leadership.
+     */
     @FunctionalInterface
     interface Listener {
-        /** This node leads. Start the work elsewhere and return: {@link #deposed} comes only afterwards. */
+        /**
+         * Called when this node becomes the leader. Start the leader's work on another thread and return promptly,
+         * because {@link #deposed} cannot be called until this method has returned.
+         *
+         * @param fence the fence that proves this leadership
+         */
         void elected(Fence fence);
 
-        /** It leads no more. When the election is closed, the next one is elected only after this has returned. */
+        /**
+         * Called when this node stops being the leader. If the reason is that the election was closed, the next leader
+         * is elected only after this method has returned.
+         */
         default void deposed() {}
     }
 
-    /** The fence while this node leads, as far as {@link Grant#isHeld} can tell. */
+    /**
+     * Returns the fence of this node's current leadership. As with {@link Grant#isHeld}, the leadership may end
+     * immediately after this check.
+     *
+     * @return the fence, or an empty optional if this node is not the leader
+     */
     Optional<Fence> leadership();
 
-    /** Resigns, and waits for the listener. Idempotent. */
+    /**
+     * Withdraws from the election, gives up the leadership if this node is the leader, and waits for the listener to
+     * return. Closing an election again has no effect.
+     */
     @Override
     void close();
 }

@@ -1,6 +1,6 @@
 package io.elastickv.api;
 
-/** The expiries without a parameter, shared. */
+/** Holds the shared instances of the expiries that have no parameters. */
 final class Expiries {
 
     static final Expiry NEVER = new Expiry.Never();

@@ -5,30 +5,37 @@ import java.time.Instant;
 import java.util.Objects;
 
 /**
- * What a write does to the expiry of its key. Immutable.
+ * Specifies when a key expires after a write. Instances are immutable.
  *
- * <p>Expiry has millisecond resolution. Times are compared with the clock of the shard's leader, made monotone by the
- * replicated log: a key never comes back once it was seen expired.
+ * <pre>{@code
+ * Expiry halfAnHour = Expiry.after(Duration.ofMinutes(30));
+ * node.store().put(Bytes.utf8("session:17"), Bytes.utf8("ann"), PutOptions.defaults().expiry(halfAnHour));
+ * }</pre>
+ *
+ * <p>Expiry times have millisecond resolution. They are compared with the clock of the shard's leader. The replicated
+ * log keeps that time from going backwards, so a key that has been observed as expired never reappears.
  */
 public sealed interface Expiry {
 
-    /** The key does not expire; an expiry it had is removed. */
+    /** The key does not expire. An existing expiry is removed. */
     record Never() implements Expiry {}
 
-    /** The expiry that the key has stays; a new key does not expire. */
+    /** The key keeps its current expiry. A new key does not expire. */
     record Keep() implements Expiry {}
 
     /**
-     * The key expires this long after the write is accepted by the leader.
+     * The key expires a fixed time after the shard's leader accepts the write.
      *
-     * @param duration positive, at least one millisecond
+     * @param duration the time to live, at least one millisecond
      */
     record After(Duration duration) implements Expiry {
 
         /**
-         * Checks the duration.
+         * Creates an expiry with the given time to live.
          *
-         * @throws IllegalArgumentException if it is below one millisecond or beyond what milliseconds in a long can say
+         * @param duration the time to live, at least one millisecond
+         * @throws IllegalArgumentException if {@code duration} is less than one millisecond, or its number of
+         *     milliseconds does not fit in a {@code long}
          */
         public After {
             Objects.requireNonNull(duration, "duration");
@@ -36,7 +43,8 @@ public sealed interface Expiry {
             try {
                 millis = duration.toMillis();
             } catch (ArithmeticException e) {
-                throw new IllegalArgumentException("expiry = " + duration + ": beyond what milliseconds can say", e);
+                throw new IllegalArgumentException(
+                        "expiry = " + duration + ": too large to be represented in milliseconds", e);
             }
             if (millis < 1) {
                 throw new IllegalArgumentException("expiry = " + duration + ": must be at least 1 ms");
@@ -45,33 +53,48 @@ public sealed interface Expiry {
     }
 
     /**
-     * The key expires at this time; in the past, the write deletes the key.
+     * The key expires at a fixed time. If that time is in the past, the write deletes the key.
      *
-     * @param instant the time
+     * @param instant the expiry time
      */
     record At(Instant instant) implements Expiry {}
 
-    /** The key does not expire. */
+    /**
+     * Returns an expiry with which the key never expires. An existing expiry is removed.
+     *
+     * @return the expiry
+     */
     static Expiry never() {
         return Expiries.NEVER;
     }
 
-    /** The expiry that the key has stays. */
+    /**
+     * Returns an expiry with which the key keeps its current expiry. A new key does not expire.
+     *
+     * @return the expiry
+     */
     static Expiry keep() {
         return Expiries.KEEP;
     }
 
     /**
-     * The key expires this long after the write.
+     * Returns an expiry with which the key expires a fixed time after the write.
      *
-     * @throws IllegalArgumentException if {@code duration} is below one millisecond or beyond what milliseconds in a
-     *     long can say
+     * @param duration the time to live
+     * @return the expiry
+     * @throws IllegalArgumentException if {@code duration} is less than one millisecond, or its number of milliseconds
+     *     does not fit in a {@code long}
      */
     static Expiry after(Duration duration) {
         return new After(duration);
     }
 
-    /** The key expires at this time. */
+    /**
+     * Returns an expiry with which the key expires at a fixed time.
+     *
+     * @param instant the expiry time; if this time is in the past, the write deletes the key
+     * @return the expiry
+     */
     static Expiry at(Instant instant) {
         return new At(Objects.requireNonNull(instant, "instant"));
     }

@@ -1,15 +1,23 @@
 package io.elastickv.api;
 
-/** When {@code expire} takes effect on an existing key. */
+/**
+ * Specifies when {@link KeyValueStore#expire(Bytes, Expiry, ExpiryCondition)} changes the expiry of an existing key.
+ */
 public enum ExpiryCondition {
-    /** Always. */
+    /** Changes the expiry unconditionally. */
     ALWAYS,
-    /** Only if the key has no expiry. */
+    /** Changes the expiry only if the key has no expiry. */
     IF_NONE,
-    /** Only if the key has an expiry. */
+    /** Changes the expiry only if the key already has an expiry. */
     IF_ANY,
-    /** Only if the new expiry is later than the present one; a key without expiry counts as never expiring. */
+    /**
+     * Changes the expiry only if the new time is later than the current expiry time. A key without an expiry is treated
+     * as expiring infinitely late.
+     */
     IF_LATER,
-    /** Only if the new expiry is earlier than the present one; a key without expiry counts as never expiring. */
+    /**
+     * Changes the expiry only if the new time is earlier than the current expiry time. A key without an expiry is
+     * treated as expiring infinitely late.
+     */
     IF_EARLIER
 }

@@ -1,11 +1,14 @@
 package io.elastickv.api;
 
 /**
- * Proof of a grant. A resource that refuses tokens below the highest it has seen is safe from a former holder that
- * still believes in its lock; the store checks it with {@link Batch.Builder#require(Fence)} and
- * {@link Transaction#require}.
+ * A fencing token, which identifies one grant of a lock, semaphore or leadership.
  *
- * @param name of the lock, semaphore or election
- * @param token larger than that of every earlier grant of this name
+ * <p>A holder can lose its lock without noticing, for example during a long garbage collection pause. A fence lets the
+ * protected resource reject the writes of such a former holder. For writes to this store, pass the fence to
+ * {@link Batch.Builder#require(Fence)} or {@link Transaction#require}. For an external resource, send the token with
+ * each request, and make the resource reject any token lower than the highest token that it has seen.
+ *
+ * @param name the name of the lock, semaphore or election
+ * @param token a number that is larger than the token of every earlier grant with the same name
  */
 public record Fence(String name, long token) {}

@@ -3,18 +3,40 @@ package io.elastickv.api;
 import java.util.concurrent.locks.Lock;
 
 /**
- * A fair, reentrant lock that a thread holds, under a lease. If that was lost, locking it again and the last
- * {@link #unlock} throw {@link IllegalMonitorStateException}: somebody else may have held it meanwhile. It has no
- * conditions. Calls fail as those of {@link DistributedSemaphore}.
+ * A fair, reentrant, cluster-wide lock that is held by a thread. Obtain a lock from {@link Coordination#lock}.
+ *
+ * <pre>{@code
+ * FencedLock lock = node.coordination().lock("report");
+ * lock.lock();
+ * try {
+ *     Batch write = Batch.builder().require(lock.fence()).put(Bytes.utf8("report"), Bytes.utf8("done")).build();
+ *     node.store().execute(write);
+ * } finally {
+ *     lock.unlock();
+ * }
+ * }</pre>
+ *
+ * <p>The lock is held under a lease that the node renews. If the lease expires, another thread may acquire the lock.
+ * The former holder then gets an {@link IllegalMonitorStateException} from a reentrant attempt to lock and from its
+ * final {@link #unlock}.
+ *
+ * <p>If the cluster is unavailable, acquiring the lock waits or fails as described in {@link DistributedSemaphore}.
+ * {@link #newCondition} is not supported.
  */
 public interface FencedLock extends Lock {
     /**
-     * The fence of the calling thread's hold.
+     * Returns the fence that proves that the calling thread holds this lock.
      *
-     * @throws IllegalMonitorStateException if the thread has not locked it
+     * @return the fence
+     * @throws IllegalMonitorStateException if the calling thread has not acquired this lock
      */
     Fence fence();
 
-    /** As {@link Grant#isHeld}, for the calling thread. */
+    /**
+     * Returns whether the calling thread holds this lock. As with {@link Grant#isHeld}, the lease may expire
+     * immediately after this check.
+     *
+     * @return {@code true} if the calling thread has acquired the lock and the lease has not expired
+     */
     boolean isHeldByCurrentThread();
 }

@@ -3,8 +3,12 @@ package io.elastickv.api;
 import java.util.concurrent.locks.ReadWriteLock;
 
 /**
- * Many readers or one writer, in one queue. The writer may take the read lock too; others get their turn when it has
- * unlocked both. A reader that asks for the write lock gets {@link IllegalStateException}.
+ * A cluster-wide lock that can be held by many readers or by one writer. Readers and writers wait in the same queue.
+ * Obtain a lock from {@link Coordination#readWriteLock}.
+ *
+ * <p>A thread that holds the write lock may also acquire the read lock. Other threads then have to wait until that
+ * thread has released both locks. A read lock cannot be upgraded: a thread that holds only the read lock and requests
+ * the write lock gets an {@link IllegalStateException}.
  */
 public interface FencedReadWriteLock extends ReadWriteLock {
     @Override

@@ -4,50 +4,111 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Functions that run on the node that leads their key. What a function returns is replicated, not its code, so it need
- * not be deterministic. Calls on one key share their rounds instead of competing. Thread-safe.
+ * Registers and calls functions that atomically read and update one key. A function runs on the node that leads the
+ * key's shard, so the value does not have to travel to the caller. Obtain an instance from
+ * {@link ElastickvNode#functions()}. Implementations are thread-safe.
+ *
+ * <pre>{@code
+ * // On every node:
+ * node.functions().register("append", (entry, suffix) -> {
+ *     String text = entry.value().map(Bytes::toUtf8).orElse("") + suffix.toUtf8();
+ *     entry.set(Bytes.utf8(text));
+ *     return Bytes.utf8(text);
+ * });
+ *
+ * // On any node:
+ * Bytes result = node.functions().call("append", Bytes.utf8("log"), Bytes.utf8("a"));
+ * }</pre>
+ *
+ * <p>The cluster replicates the changes that a function makes, not the function's code, so a function does not have to
+ * be deterministic. Concurrent calls on the same key are queued and replicated together instead of competing with each
+ * other.
  */
 public interface Functions {
-    /** Must be quick and without side effects: it runs again if another kind of write comes between. */
+    /**
+     * A function that reads and updates one key. The function should be fast, because other calls on the key wait for
+     * it. The function must not have side effects, because it runs again if another kind of write changes the key
+     * concurrently.
+     */
     @FunctionalInterface
     interface KeyFunction {
-        /** Returns the answer for the caller. If it throws, it has changed nothing. */
+        /**
+         * Reads and optionally changes a key. If this method throws an exception, its changes are discarded.
+         *
+         * @param entry the key and its current value
+         * @param argument the argument that the caller passed
+         * @return the result for the caller, which must not be null
+         */
         Bytes apply(Entry entry, Bytes argument);
     }
 
-    /** The key as a function has it. */
+    /** The key on which a {@link KeyFunction} runs. Changes to the entry are written after the function returns. */
     interface Entry {
-        /** The key. */
+        /**
+         * Returns the key.
+         *
+         * @return the key that the caller passed
+         */
         Bytes key();
 
-        /** Its value. */
+        /**
+         * Returns the current value, including any change that the function has already made.
+         *
+         * @return the value, or an empty optional if the key does not exist
+         */
         Optional<Bytes> value();
 
-        /** Writes it; the expiry stays. */
+        /**
+         * Sets the value. The key keeps its expiry.
+         *
+         * @param value the new value
+         */
         default void set(Bytes value) {
             set(value, Expiry.keep());
         }
 
-        /** Writes it. */
+        /**
+         * Sets the value and the expiry.
+         *
+         * @param value the new value
+         * @param expiry the expiry of the key
+         */
         void set(Bytes value, Expiry expiry);
 
-        /** Deletes it. */
+        /** Deletes the key. */
         void delete();
     }
 
     /**
-     * Registers a function on this node, in the place of one of that name. Do it on all nodes: where the leader lacks
-     * it, the caller runs it itself.
+     * Registers a function on this node, replacing any function with the same name. Register each function on all
+     * nodes. If the leader of a key's shard does not have the function, the calling node runs the function itself.
+     *
+     * @param name the name of the function, 1 to 1,024 bytes in UTF-8
+     * @param function the function
+     * @throws InvalidRequestException if the name is empty or too long
      */
     void register(String name, KeyFunction function);
 
     /**
-     * Runs a function on a key, atomically and at most once in effect.
+     * Runs a registered function atomically on a key. The function may run several times, but takes effect at most
+     * once. The call can fail in the same ways as a write to the {@link KeyValueStore}.
      *
-     * @throws InvalidRequestException if neither the leader nor this node has it, or it has thrown
+     * @param name the name under which the function is registered
+     * @param key the key to run the function on
+     * @param argument the argument to pass to the function
+     * @return the function's result
+     * @throws InvalidRequestException if the function is registered neither on the leader nor on this node, or the
+     *     function threw an exception
      */
     Bytes call(String name, Bytes key, Bytes argument);
 
-    /** As {@link #call}, with a future. */
+    /**
+     * Runs a registered function atomically on a key. This method is the asynchronous form of {@link #call}.
+     *
+     * @param name the name under which the function is registered
+     * @param key the key to run the function on
+     * @param argument the argument to pass to the function
+     * @return a future that completes with the function's result
+     */
     CompletableFuture<Bytes> callAsync(String name, Bytes key, Bytes argument);
 }

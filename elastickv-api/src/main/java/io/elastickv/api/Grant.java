@@ -3,23 +3,37 @@ package io.elastickv.api;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A lock or permits that were granted. Its node renews the lease until it is closed. Not bound to a thread;
- * thread-safe.
+ * A lock or a number of permits that has been acquired from a {@link DistributedSemaphore}. The node renews the grant's
+ * lease until the grant is closed. A grant is not tied to a thread, and implementations are thread-safe.
  */
 public interface Grant extends AutoCloseable {
-    /** What shows others that this is the holder. */
+    /**
+     * Returns the fence with which the holder proves to other systems that it holds this grant.
+     *
+     * @return the fence
+     */
     Fence fence();
 
     /**
-     * Whether the lease lasts by this node's clock. It may end before the caller acts on that: only the fence is
-     * certain.
+     * Returns whether this grant is still held, according to this node's clock. The lease may expire before the caller
+     * acts on the result. Only a check of the {@link #fence} by the protected resource is reliable.
+     *
+     * @return {@code true} if the grant is open and its lease has not expired
      */
     boolean isHeld();
 
-    /** Completes when it is held no more: closed, not renewed in time, or its node has ended. */
+    /**
+     * Returns a future that signals the end of this grant. A grant ends when it is closed, when its lease is not
+     * renewed in time, or when its node stops.
+     *
+     * @return a future that completes when the grant has ended
+     */
     CompletableFuture<Void> ended();
 
-    /** Gives it back. Never throws: if the cluster is not reached, it ends with its lease. Idempotent. */
+    /**
+     * Releases the lock or permits. This method never throws an exception. If the cluster cannot be reached, the grant
+     * is released when its lease expires. Closing a grant again has no effect.
+     */
     @Override
     void close();
 }

@@ -5,7 +5,7 @@ import java.util.Iterator;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
-/** A scan, key by key. Not thread-safe. */
+/** Iterates over all keys of a store by scanning page by page. Not thread-safe. */
 final class KeyIterator implements Iterator<Bytes> {
 
     private static final int PAGE_KEYS = 1_000;
@@ -13,7 +13,7 @@ final class KeyIterator implements Iterator<Bytes> {
     private final KeyValueStore store;
     private Iterator<Bytes> keys = Collections.emptyIterator();
 
-    /** Null after the last page. */
+    /** The cursor of the next page, or null after the last page. */
     private @Nullable ScanCursor cursor = ScanCursor.START;
 
     KeyIterator(KeyValueStore store) {
@@ -22,7 +22,7 @@ final class KeyIterator implements Iterator<Bytes> {
 
     @Override
     public boolean hasNext() {
-        // A page may be empty although the scan goes on.
+        // A page may be empty even though more pages follow.
         while (!keys.hasNext() && cursor != null) {
             ScanPage page = store.scan(cursor, PAGE_KEYS);
             keys = page.keys().iterator();

@@ -3,11 +3,11 @@ package io.elastickv.api;
 import java.util.Optional;
 
 /**
- * Where a key lives.
+ * The location of a key in the cluster, as returned by {@link ClusterView#explain}.
  *
- * @param slot its slot
- * @param shard the shard that owns the slot
- * @param leader the node that leads the shard, as far as known
- * @param epoch the shard's epoch
+ * @param slot the key's slot
+ * @param shard the ID of the shard that owns the slot
+ * @param leader the name of the node that leads the shard, or empty if no leader is known
+ * @param epoch the shard's {@linkplain ShardInfo#epoch() epoch}
  */
 public record KeyLocation(int slot, int shard, Optional<String> leader, long epoch) {}

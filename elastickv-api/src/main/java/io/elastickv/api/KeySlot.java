@@ -1,9 +1,16 @@
 package io.elastickv.api;
 
 /**
- * The slot of a key: CRC16 (XMODEM) of the key, or of its hash tag, modulo {@link #COUNT}, as the Redis Cluster
- * specification defines it. The hash tag is what stands between the first <code>{</code> and the first <code>}</code>
- * after it, if anything does.
+ * Maps keys to slots. Every key belongs to one of {@link #COUNT} slots, and every slot is owned by one shard. As in the
+ * Redis Cluster specification, the slot is the CRC16 (XMODEM) checksum of the key modulo {@code COUNT}.
+ *
+ * <p>If a key has a <em>hash tag</em>, only the tag is hashed, so keys with the same tag are in the same slot. The hash
+ * tag is the text between the first opening brace and the next closing brace, provided that this text is not empty.
+ *
+ * <pre>{@code
+ * int cart = KeySlot.of(Bytes.utf8("{ann}:cart"));
+ * int orders = KeySlot.of(Bytes.utf8("{ann}:orders")); // the same slot
+ * }</pre>
  */
 public final class KeySlot {
 
@@ -24,12 +31,22 @@ public final class KeySlot {
 
     private KeySlot() {}
 
-    /** The slot of {@code key}, from 0 to {@link #COUNT} - 1. */
+    /**
+     * Returns the slot of a key.
+     *
+     * @param key the key
+     * @return the slot, from 0 to {@link #COUNT} - 1
+     */
     public static int of(Bytes key) {
         return of(key.array);
     }
 
-    /** The slot of {@code key}, from 0 to {@link #COUNT} - 1. */
+    /**
+     * Returns the slot of a key that is given as an array.
+     *
+     * @param key the bytes of the key
+     * @return the slot, from 0 to {@link #COUNT} - 1
+     */
     public static int of(byte[] key) {
         int from = 0;
         int to = key.length;

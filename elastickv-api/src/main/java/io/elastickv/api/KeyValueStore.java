@@ -9,218 +9,363 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store, blocking: each call returns its result or throws. {@link #async()} is the same store with futures.
+ * The blocking interface to the cluster's keys and values. Obtain a store from {@link ElastickvNode#store()}.
+ * {@link #async()} offers the same operations with futures. Implementations are thread-safe.
  *
- * <p>Single-key operations, and multi-key operations within one slot, are linearizable from any node unless a weaker
- * {@link ReadConsistency} is named. Each call ends in exactly one of: its result; a {@link NotAppliedException}
- * ({@link UnavailableException}, {@link OverloadedException}, {@link InvalidRequestException}); an
- * {@link OutcomeUnknownException}. Retries inside the library take effect at most once. A call lasts at most the
- * {@linkplain #withTimeout(Duration) timeout}. Keys have 1 byte to {@link Limits#MAX_KEY_BYTES}, values up to
- * {@link Limits#MAX_VALUE_BYTES}. An interrupted thread gets an {@link OutcomeUnknownException} (for a read an
- * {@link UnavailableException}) and keeps its interrupt flag. Thread-safe.
+ * <pre>{@code
+ * KeyValueStore store = node.store();
+ * Bytes key = Bytes.utf8("greeting");
+ * long version = store.put(key, Bytes.utf8("hello"));
+ * boolean replaced = store.compareAndSet(key, version, Bytes.utf8("hi")).applied();
+ * String text = store.get(key).orElseThrow().value().toUtf8();
+ * }</pre>
+ *
+ * <h2>Consistency</h2>
+ *
+ * <p>Operations on a single key are linearizable, regardless of the node on which they are called. The same is true of
+ * operations on several keys that are in the same {@linkplain KeySlot slot}. A read is weaker only if you pass a weaker
+ * {@link ReadConsistency}.
+ *
+ * <h2>Failures</h2>
+ *
+ * <p>Every operation ends within the {@linkplain #withTimeout(Duration) timeout}, in exactly one of three ways:
+ *
+ * <ul>
+ *   <li>The operation returns its result.
+ *   <li>The operation throws a {@link NotAppliedException} and has no effect. The subclass is
+ *       {@link UnavailableException} if the cluster could not be reached, {@link OverloadedException} if there was no
+ *       capacity, or {@link InvalidRequestException} if the request is invalid.
+ *   <li>The operation throws an {@link OutcomeUnknownException} and may or may not take effect.
+ * </ul>
+ *
+ * <p>The documentation of the individual methods does not repeat these general cases. The library retries operations
+ * internally, but an operation never takes effect more than once.
+ *
+ * <p>If the calling thread is interrupted, a write throws {@link OutcomeUnknownException} and a read throws
+ * {@link UnavailableException}. The thread's interrupt status remains set.
+ *
+ * <h2>Limits</h2>
+ *
+ * <p>A key has between 1 and {@link Limits#MAX_KEY_BYTES} bytes. A value has at most {@link Limits#MAX_VALUE_BYTES}
+ * bytes. A key or value outside these limits causes an {@link InvalidRequestException}.
  */
 public interface KeyValueStore {
 
-    /** The same store with futures. */
+    /**
+     * Returns a view of this store whose operations return futures.
+     *
+     * @return the asynchronous view, which has the same timeout
+     */
     AsyncKeyValueStore async();
 
     /**
-     * The same store with another limit on the time that each call may take.
+     * Returns a view of this store with a different timeout. This store is not changed.
      *
+     * @param timeout the maximum duration of each operation
+     * @return a view with the given timeout
      * @throws IllegalArgumentException if {@code timeout} is not positive
      */
     KeyValueStore withTimeout(Duration timeout);
 
     /**
-     * Reads a key, linearizably.
+     * Reads the value of a key. The read is linearizable.
      *
-     * @return the value with its version; empty if the key does not exist
+     * @param key the key to read
+     * @return the value with its version and expiry, or an empty optional if the key does not exist
      */
     Optional<VersionedValue> get(Bytes key);
 
     /**
-     * Reads a key as fresh as {@code consistency} says.
+     * Reads the value of a key with the given consistency.
      *
-     * @return the value with its version; empty if the key does not exist
+     * @param key the key to read
+     * @param consistency how up to date the value must be
+     * @return the value with its version and expiry, or an empty optional if the key does not exist
      */
     Optional<VersionedValue> get(Bytes key, ReadConsistency consistency);
 
     /**
-     * Reads version, length and expiry of a key, linearizably, without its value.
+     * Reads the version, value length and expiry of a key without transferring the value. The read is linearizable.
      *
-     * @return empty if the key does not exist
+     * @param key the key to read
+     * @return the key's metadata, or an empty optional if the key does not exist
      */
     default Optional<KeyInfo> metadata(Bytes key) {
         return describe(key);
     }
 
-    /** @deprecated use {@link #metadata} */
+    /**
+     * Reads the version, value length and expiry of a key without transferring the value.
+     *
+     * @param key the key to read
+     * @return the key's metadata, or an empty optional if the key does not exist
+     * @deprecated Use {@link #metadata} instead.
+     */
     @Deprecated
     Optional<KeyInfo> describe(Bytes key);
 
-    /** Reads several keys, each linearizably; all at one point in time if they share a slot, as the result says. */
+    /**
+     * Reads the values of several keys. Each key is read linearizably. If all keys are in the same slot, they are read
+     * atomically; see {@link MultiGetResult#atomic()}. To read keys of different slots atomically, use
+     * {@link #snapshot}.
+     *
+     * @param keys the keys to read
+     * @return the values of the keys that exist
+     */
     MultiGetResult getAll(Collection<Bytes> keys);
 
     /**
-     * Writes a key, whether or not it exists, without expiry.
+     * Sets the value of a key and removes any expiry. The key is created if it does not exist.
      *
-     * @return the new version
+     * @param key the key to write
+     * @param value the new value
+     * @return the new version of the key
      */
     long put(Bytes key, Bytes value);
 
-    /** Writes a key as {@code options} say. */
+    /**
+     * Sets the value of a key, using the condition and expiry in the given options.
+     *
+     * @param key the key to write
+     * @param value the new value
+     * @param options the condition, the expiry, and whether to return the previous value
+     * @return the result, which reports whether the value was written
+     */
     WriteResult put(Bytes key, Bytes value, PutOptions options);
 
     /**
-     * Writes a key if it does not exist.
+     * Creates a key if the key does not exist. The new key does not expire.
      *
-     * @return whether it was written
+     * @param key the key to create
+     * @param value the value
+     * @return {@code true} if the key was created, or {@code false} if the key already existed
      */
     boolean putIfAbsent(Bytes key, Bytes value);
 
     /**
-     * Writes a key, without expiry, and returns what it had.
+     * Sets the value of a key, removes any expiry, and returns the previous value.
      *
-     * @return the previous value; empty if the key did not exist
+     * @param key the key to write
+     * @param value the new value
+     * @return the previous value, or an empty optional if the key did not exist
      */
     Optional<VersionedValue> getAndPut(Bytes key, Bytes value);
 
     /**
-     * Writes a key if it exists with {@code expectedVersion}; version 0 stands for "does not exist". The expiry stays.
+     * Sets the value of a key if the key has the expected version. The key keeps its expiry.
+     *
+     * @param key the key to write
+     * @param expectedVersion the version that the key must have, or 0 if the key must not exist
+     * @param value the new value
+     * @return the result, which reports whether the value was written
      */
     WriteResult compareAndSet(Bytes key, long expectedVersion, Bytes value);
 
     /**
-     * Writes a key if it exists with {@code expectedValue}. The expiry stays. The key and both values may have 31 MiB
-     * together.
+     * Sets the value of a key if the key exists and has the expected value. The key keeps its expiry.
+     *
+     * @param key the key to write
+     * @param expectedValue the value that the key must have
+     * @param value the new value
+     * @return the result, which reports whether the value was written
+     * @throws InvalidRequestException if the key and the two values together are larger than 31 MiB
      */
     WriteResult compareAndSet(Bytes key, Bytes expectedValue, Bytes value);
 
     /**
      * Deletes a key.
      *
-     * @return whether it existed
+     * @param key the key to delete
+     * @return {@code true} if the key existed
      */
     boolean delete(Bytes key);
 
     /**
-     * Deletes a key if {@code condition} holds.
+     * Deletes a key if a condition holds. The result does not contain the previous value.
      *
-     * @return whether it existed and was deleted; {@code previous} is empty
+     * @param key the key to delete
+     * @param condition the condition that the key must meet
+     * @return the result, which reports whether the key existed and was deleted
      */
     WriteResult delete(Bytes key, Condition condition);
 
-    /** Deletes a key and returns what it had. */
+    /**
+     * Deletes a key and returns its previous value.
+     *
+     * @param key the key to delete
+     * @return the previous value, or an empty optional if the key did not exist
+     */
     Optional<VersionedValue> getAndDelete(Bytes key);
 
     /**
-     * Adds {@code delta} to the decimal 64-bit integer that the key holds as text; a key that does not exist counts as
-     * 0. The expiry stays.
+     * Atomically adds a number to a counter. A counter is a key whose value is a signed 64-bit integer written as
+     * decimal text. A key that does not exist counts as 0. The key keeps its expiry.
      *
-     * @return the new value; {@link InvalidRequestException} says if the value is no integer or the result does not fit
+     * @param key the key of the counter
+     * @param delta the number to add, which may be negative
+     * @return the new value of the counter
+     * @throws InvalidRequestException if the value is not such an integer, or the result would overflow
      */
     long increment(Bytes key, long delta);
 
     /**
-     * As {@link #increment(Bytes, long)}, but a key that does not exist is made with {@code expiryOfNew}, in the same
-     * step: so a counter of a period, such as a rate limiter's, always ends. The expiry of a key that exists stays.
+     * Atomically adds a number to a counter and sets an expiry if the counter is new. An existing key keeps its expiry.
+     * In all other respects, this method behaves like {@link #increment(Bytes, long)}.
      *
-     * <p>{@link UnavailableException} says if a node of the cluster runs a version that does not understand it.
+     * <p>The key is created and its expiry is set in one atomic step. A counter for a time window, as used by a rate
+     * limiter, is therefore never left without an expiry.
      *
-     * @return the new value
-     * @throws UnsupportedOperationException by a store that was written before there was this method
+     * @param key the key of the counter
+     * @param delta the number to add, which may be negative
+     * @param expiryOfNew the expiry to set if the key does not exist
+     * @return the new value of the counter
+     * @throws InvalidRequestException if the value is not a decimal 64-bit integer, or the result would overflow
+     * @throws UnavailableException if a node of the cluster runs an older release that does not support this operation
+     * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default long increment(Bytes key, long delta, Expiry expiryOfNew) {
         throw new UnsupportedOperationException("increment with an expiry");
     }
 
     /**
-     * Lets a key expire after {@code duration}.
+     * Sets a key to expire after the given duration.
      *
-     * @return whether the key exists
+     * @param key the key to change
+     * @param duration the time to live, at least one millisecond
+     * @return {@code true} if the key exists
      */
     boolean expire(Bytes key, Duration duration);
 
     /**
-     * Changes the expiry of a key if {@code condition} holds; an expiry in the past deletes the key.
+     * Changes the expiry of a key if a condition holds. An expiry in the past deletes the key.
      *
-     * @return whether the key existed and the condition held
+     * @param key the key to change
+     * @param expiry the new expiry, which must not be {@link Expiry#keep()}
+     * @param condition the condition that the key's current expiry must meet
+     * @return {@code true} if the key existed and the condition held
+     * @throws InvalidRequestException if {@code expiry} is {@link Expiry#keep()}
      */
     boolean expire(Bytes key, Expiry expiry, ExpiryCondition condition);
 
     /**
-     * Removes the expiry of a key.
+     * Removes the expiry of a key, so that the key does not expire.
      *
-     * @return whether the key exists and had one
+     * @param key the key to change
+     * @return {@code true} if the key exists and had an expiry
      */
     default boolean removeExpiry(Bytes key) {
         return persist(key);
     }
 
-    /** @deprecated use {@link #removeExpiry} */
+    /**
+     * Removes the expiry of a key, so that the key does not expire.
+     *
+     * @param key the key to change
+     * @return {@code true} if the key exists and had an expiry
+     * @deprecated Use {@link #removeExpiry} instead.
+     */
     @Deprecated
     boolean persist(Bytes key);
 
     /**
-     * Writes several keys, without expiry; all at one point in time if they share a slot, as the result says. If it
-     * fails after a part was written, {@link OutcomeUnknownException} says so.
+     * Sets the values of several keys and removes any expiries. The keys are written atomically only if they are all in
+     * the same slot.
+     *
+     * @param entries the keys and their new values
+     * @return the result, which reports the number of keys written and whether the write was atomic
+     * @throws OutcomeUnknownException if the operation failed after some of the keys may have been written
      */
     MultiPutResult putAll(Map<Bytes, Bytes> entries);
 
     /**
-     * Deletes several keys; all at one point in time if they share a slot. If it fails after a part was deleted,
-     * {@link OutcomeUnknownException} says so.
+     * Deletes several keys. The keys are deleted atomically only if they are all in the same slot.
      *
-     * @return how many of them existed
+     * @param keys the keys to delete
+     * @return the number of keys that existed
+     * @throws OutcomeUnknownException if the operation failed after some of the keys may have been deleted
      */
     long deleteAll(Collection<Bytes> keys);
 
     /**
-     * Runs conditions and steps on keys of one slot as one atomic step. {@link InvalidRequestException} with
-     * {@code CROSS_SLOT} says if the keys are in different slots
+     * Executes a batch of conditions and steps atomically. All keys of the batch must be in the same slot.
+     *
+     * @param batch the batch to execute
+     * @return the result, which reports whether the batch was applied and the result of each step
+     * @throws InvalidRequestException with reason {@code CROSS_SLOT} if the keys are in different slots, or with reason
+     *     {@code INVALID_ARGUMENT} if the batch exceeds the {@link Limits}
      */
     BatchResult execute(Batch batch);
 
     /**
-     * Runs {@code body} as one strictly serializable transaction over keys of any slots, and returns what it returns.
-     * After a conflict it runs again, so it must have no side effects. What it throws is passed on, and nothing is
-     * written.
+     * Runs a function as a strictly serializable transaction. The transaction may use keys in any slots. See
+     * {@link Transaction} for an example.
      *
-     * @throws OverloadedException if it has not got through within the timeout
+     * <p>After a conflict with another operation, the function runs again, so it must not have side effects. If the
+     * function throws an exception, nothing is written and the exception propagates to the caller. The store's timeout
+     * applies to all attempts together.
+     *
+     * @param <T> the type of the function's result
+     * @param body the function that reads and writes through the given transaction
+     * @return the result of the attempt that committed
+     * @throws OverloadedException if conflicts prevented the transaction from committing within the timeout
+     * @throws InvalidRequestException if the transaction exceeds {@link Transaction#MAX_KEYS} or
+     *     {@link Transaction#MAX_BYTES}, or a required fence is not held
+     * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
         throw new UnsupportedOperationException("transact");
     }
 
     /**
-     * Reads up to {@link Transaction#MAX_KEYS} keys of any slots at one moment. Their writers may have to wait for it.
+     * Reads a consistent snapshot of keys in any slots. If the keys change frequently, this method locks them briefly,
+     * and writes to those keys have to wait.
+     *
+     * @param keys the keys to read, at most {@link Transaction#MAX_KEYS}
+     * @return an unmodifiable map of the keys that exist and their values
+     * @throws InvalidRequestException if the keys exceed {@link Transaction#MAX_KEYS} or {@link Transaction#MAX_BYTES}
+     * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default Map<Bytes, VersionedValue> snapshot(Collection<Bytes> keys) {
         throw new UnsupportedOperationException("snapshot");
     }
 
     /**
-     * Returns about {@code limit} keys (1 to 10,000) from {@code cursor} on; see {@link ScanCursor} for what a scan
-     * promises.
+     * Reads one page of a scan over all keys. See {@link ScanCursor} for the guarantees of a scan and for an example.
+     *
+     * @param cursor {@link ScanCursor#START} for the first page, or else {@link ScanPage#next()} of the previous page
+     * @param limit the approximate number of keys to return, from 1 to 10,000
+     * @return the keys of this page and the cursor for the next page
+     * @throws InvalidRequestException if {@code limit} is out of range or the cursor is invalid
      */
     ScanPage scan(ScanCursor cursor, int limit);
 
     /**
-     * All keys, in no particular order. Each iterator is a {@link #scan} of its own, with the promises of
-     * {@link ScanCursor}, and holds one page at a time. It throws what {@code scan} throws, and may be asked again
-     * afterwards.
+     * Returns all keys, in no particular order. Each iterator performs its own {@link #scan} and holds one page in
+     * memory at a time. See {@link ScanCursor} for the guarantees of a scan.
+     *
+     * <p>The iterator's methods throw the same exceptions as {@code scan}. After an exception, you can call the
+     * iterator again to continue.
+     *
+     * @return an iterable that fetches the keys on demand
      */
     default Iterable<Bytes> keys() {
         return () -> new KeyIterator(this);
     }
 
     /**
-     * Counts the keys: linearizable for each shard, not at one point in time over all of them. Keys that expired within
-     * about the last second may still be counted.
+     * Counts the keys in the store. The count is linearizable for each shard, but the shards are counted at different
+     * times. Keys that expired within about the last second may still be counted.
+     *
+     * @return the number of keys
      */
     long size();
 
-    /** The keys of one slot; {@link KeySlot} says which slot a key is in. */
+    /**
+     * Returns a view of the keys in one slot. Use {@link KeySlot} to find the slot of a key.
+     *
+     * @param slot the slot, from 0 to 16383
+     * @return a view of the slot
+     */
     default SlotView slot(int slot) {
         return new SlotView() {
             @Override
@@ -235,20 +380,39 @@ public interface KeyValueStore {
         };
     }
 
-    /** @deprecated use {@link #slot} */
+    /**
+     * Counts the keys in one slot.
+     *
+     * @param slot the slot, from 0 to 16383
+     * @return the number of keys
+     * @deprecated Use {@link #slot} and {@link SlotView#size()} instead.
+     */
     @Deprecated
     long sizeOfSlot(int slot);
 
-    /** @deprecated use {@link #slot} */
+    /**
+     * Lists the keys in one slot.
+     *
+     * @param slot the slot, from 0 to 16383
+     * @param limit the maximum number of keys to return
+     * @return up to {@code limit} keys
+     * @deprecated Use {@link #slot} and {@link SlotView#keys(int)} instead.
+     */
     @Deprecated
     List<Bytes> keysOfSlot(int slot, int limit);
 
-    /** Returns some key, chosen at random but not uniformly; empty if there is none. */
+    /**
+     * Picks a random key. The keys are not all equally likely to be picked.
+     *
+     * @return a key, or an empty optional if the store is empty
+     */
     Optional<Bytes> randomKey();
 
     /**
-     * Deletes all keys: at one point in time for each shard, not over all of them. If it fails after a part was
-     * deleted, {@link OutcomeUnknownException} says so.
+     * Deletes all keys, including the entries of all maps. Each shard is cleared atomically, but the shards are cleared
+     * at different times.
+     *
+     * @throws OutcomeUnknownException if the operation failed after some of the keys may have been deleted
      */
     void clear();
 }

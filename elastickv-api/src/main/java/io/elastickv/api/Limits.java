@@ -1,23 +1,27 @@
 package io.elastickv.api;
 
-/** The sizes that keys and values may have. */
+/**
+ * The size limits of keys, values and batches. An operation that exceeds a limit fails with
+ * {@link InvalidRequestException}.
+ */
 public final class Limits {
 
-    /** The longest key in bytes (64 KiB). The shortest has one byte. */
+    /** The maximum length of a key in bytes (64 KiB). A key must have at least one byte. */
     public static final int MAX_KEY_BYTES = 64 * 1024;
 
-    /** The longest value in bytes (16 MiB). The shortest is empty. */
+    /** The maximum length of a value in bytes (16 MiB). A value may be empty. */
     public static final int MAX_VALUE_BYTES = 16 * 1024 * 1024;
 
     /**
-     * The most bytes that the keys and values of one batch, those of its conditions included, or of one slot's part of
-     * an operation on several keys, may have (16 MiB). Millions of tiny ones may have less, as each has some bytes
-     * around it.
+     * The maximum total size, in bytes, of the keys and values in a batch, including those in its conditions (16 MiB).
+     * For an operation on several keys, this limit applies separately to the keys of each slot. Each entry has a few
+     * bytes of overhead, so the effective limit may be lower for millions of very small entries.
      */
     public static final int MAX_BATCH_BYTES = 16 * 1024 * 1024;
 
     /**
-     * The most bytes that the values returned by one batch, or by one read of keys of a single slot, may have (30 MiB).
+     * The maximum total size, in bytes, of the values that a batch returns (30 MiB). For a read of several keys, this
+     * limit applies separately to the keys of each slot.
      */
     public static final int MAX_RESULT_BYTES = 30 * 1024 * 1024;
 

@@ -3,9 +3,10 @@ package io.elastickv.api;
 import java.util.Map;
 
 /**
- * The outcome of a multi-get.
+ * The result of {@link KeyValueStore#getAll}.
  *
- * @param values the keys that exist, with their values; unmodifiable, in the order asked
- * @param atomic whether all were read at one point in time: true when all keys are in one slot
+ * @param values an unmodifiable map of the keys that exist and their values, in the order in which the keys were
+ *     requested
+ * @param atomic whether all keys were read atomically, which is the case if they are all in the same slot
  */
 public record MultiGetResult(Map<Bytes, VersionedValue> values, boolean atomic) {}

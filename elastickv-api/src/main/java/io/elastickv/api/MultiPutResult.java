@@ -1,9 +1,9 @@
 package io.elastickv.api;
 
 /**
- * The outcome of a multi-put.
+ * The result of {@link KeyValueStore#putAll}.
  *
- * @param atomic whether all took effect at one point in time: true when all keys are in one slot
- * @param written the number of keys written
+ * @param atomic whether all keys were written atomically, which is the case if they are all in the same slot
+ * @param written the number of keys that were written
  */
 public record MultiPutResult(boolean atomic, int written) {}

@@ -2,7 +2,10 @@ package io.elastickv.api;
 
 import org.jspecify.annotations.Nullable;
 
-/** The operation had no effect and never will. It may be tried again, unless the request is invalid. */
+/**
+ * Thrown when an operation had no effect and will never take effect. Retrying the operation is safe, although retrying
+ * after an {@link InvalidRequestException} does not help.
+ */
 public abstract sealed class NotAppliedException extends ElastickvException
         permits UnavailableException, OverloadedException, InvalidRequestException {
 

@@ -3,19 +3,31 @@ package io.elastickv.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operation may or may not have taken effect, now or in the near future, at most once: the deadline passed, or the
- * connection or the leader was lost, after it had been handed on. Read to find out.
+ * Thrown when the outcome of an operation is unknown. This happens if the timeout expires, or the connection or the
+ * shard's leader is lost, after the request has been sent.
+ *
+ * <p>The operation may have taken effect, may take effect shortly, or may never take effect. The operation never takes
+ * effect more than once. To find out the outcome, read the affected keys.
  */
 public final class OutcomeUnknownException extends ElastickvException {
 
     private static final long serialVersionUID = 1L;
 
-    /** With a message. */
+    /**
+     * Creates an exception without a cause.
+     *
+     * @param message the detail message
+     */
     public OutcomeUnknownException(String message) {
         super(message, null);
     }
 
-    /** With a message and a cause. */
+    /**
+     * Creates an exception with a cause.
+     *
+     * @param message the detail message
+     * @param cause the cause, or null if there is none
+     */
     public OutcomeUnknownException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }

@@ -3,22 +3,33 @@ package io.elastickv.api;
 import java.time.Duration;
 
 /**
- * More work is waiting than the node or the leader of the shard admits, or more of it for a single hot key. The
- * operation had no effect. Try again after {@link #retryAfter()}.
+ * Thrown when an operation is rejected for lack of capacity. The local node or the shard's leader may have too much
+ * pending work, a single hot key may receive too many operations, or a node may have reached its memory limit. The
+ * operation had no effect. Retry after {@link #retryAfter()}.
  */
 public final class OverloadedException extends NotAppliedException {
 
     private static final long serialVersionUID = 1L;
 
+    /** The suggested delay before a retry, in milliseconds. */
     private final long retryAfterMillis;
 
-    /** With a message and the time after which to try again. */
+    /**
+     * Creates an exception.
+     *
+     * @param message the detail message
+     * @param retryAfter the suggested delay before a retry
+     */
     public OverloadedException(String message, Duration retryAfter) {
         super(message, null);
         this.retryAfterMillis = retryAfter.toMillis();
     }
 
-    /** How long to wait before trying again. */
+    /**
+     * Returns how long the caller should wait before retrying.
+     *
+     * @return the suggested delay
+     */
     public Duration retryAfter() {
         return Duration.ofMillis(retryAfterMillis);
     }

@@ -5,8 +5,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a value is written: unconditionally, without expiry and without returning the previous value, unless said
- * otherwise. Immutable; each method returns a changed copy.
+ * The options of a write. By default, a write is unconditional, removes any expiry, and does not return the previous
+ * value. Instances are immutable, and each method that sets an option returns a modified copy.
+ *
+ * <pre>{@code
+ * PutOptions options = PutOptions.defaults().when(Condition.absent()).expireAfter(Duration.ofMinutes(5));
+ * boolean created = node.store().put(Bytes.utf8("code:ann"), Bytes.utf8("4711"), options).applied();
+ * }</pre>
  */
 public final class PutOptions {
 
@@ -22,42 +27,80 @@ public final class PutOptions {
         this.returnPrevious = returnPrevious;
     }
 
-    /** Unconditional, no expiry, previous value not returned. */
+    /**
+     * Returns the default options.
+     *
+     * @return options for an unconditional write that removes any expiry and does not return the previous value
+     */
     public static PutOptions defaults() {
         return DEFAULTS;
     }
 
-    /** Writes only if {@code condition} holds. */
+    /**
+     * Returns a copy of these options that writes only if a condition holds.
+     *
+     * @param condition the condition, which replaces any condition set earlier
+     * @return the modified copy
+     */
     public PutOptions when(Condition condition) {
         return new PutOptions(Objects.requireNonNull(condition, "condition"), expiry, returnPrevious);
     }
 
-    /** Sets the expiry. */
+    /**
+     * Returns a copy of these options with the given expiry.
+     *
+     * @param expiry the expiry of the key after the write
+     * @return the modified copy
+     */
     public PutOptions expiry(Expiry expiry) {
         return new PutOptions(condition, Objects.requireNonNull(expiry, "expiry"), returnPrevious);
     }
 
-    /** Short for {@code expiry(Expiry.after(duration))}. */
+    /**
+     * Returns a copy of these options with the given time to live. This method is shorthand for
+     * {@code expiry(Expiry.after(duration))}.
+     *
+     * @param duration the time to live
+     * @return the modified copy
+     * @throws IllegalArgumentException if {@link Expiry#after} rejects the duration
+     */
     public PutOptions expireAfter(Duration duration) {
         return expiry(Expiry.after(duration));
     }
 
-    /** Returns the value that the key had, whether or not the write took effect. */
+    /**
+     * Returns a copy of these options that requests the key's previous value. {@link WriteResult#previous()} then
+     * contains that value, even if the condition prevented the write.
+     *
+     * @return the modified copy
+     */
     public PutOptions returnPrevious() {
         return new PutOptions(condition, expiry, true);
     }
 
-    /** The condition. */
+    /**
+     * Returns the condition that the key must meet.
+     *
+     * @return the condition, which is {@link Condition#always()} by default
+     */
     public Condition condition() {
         return condition;
     }
 
-    /** What happens to the expiry. */
+    /**
+     * Returns the expiry that the write sets.
+     *
+     * @return the expiry, which is {@link Expiry#never()} by default
+     */
     public Expiry expiry() {
         return expiry;
     }
 
-    /** Whether the previous value is returned. */
+    /**
+     * Returns whether the write returns the key's previous value.
+     *
+     * @return {@code true} if the previous value is requested
+     */
     public boolean returnsPrevious() {
         return returnPrevious;
     }

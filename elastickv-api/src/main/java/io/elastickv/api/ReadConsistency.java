@@ -4,16 +4,24 @@ import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** How fresh a read must be. The default of every read is {@link #linearizable()}. Immutable. */
+/**
+ * Specifies how up to date the result of a read must be. Reads are {@link #linearizable()} by default. Instances are
+ * immutable.
+ *
+ * <pre>{@code
+ * ReadConsistency recent = ReadConsistency.boundedStale(Duration.ofSeconds(1));
+ * Optional<VersionedValue> price = node.store().get(Bytes.utf8("price"), recent);
+ * }</pre>
+ */
 public final class ReadConsistency {
 
-    /** The kinds of consistency. */
+    /** The consistency levels. */
     public enum Kind {
-        /** See {@link ReadConsistency#linearizable()}. */
+        /** The level of {@link ReadConsistency#linearizable()}. */
         LINEARIZABLE,
-        /** See {@link ReadConsistency#boundedStale(Duration)}. */
+        /** The level of {@link ReadConsistency#boundedStale(Duration)}. */
         BOUNDED_STALE,
-        /** See {@link ReadConsistency#local()}. */
+        /** The level of {@link ReadConsistency#local()}. */
         LOCAL
     }
 
@@ -28,15 +36,23 @@ public final class ReadConsistency {
         this.maxStaleness = maxStaleness;
     }
 
-    /** Sees every write that was acknowledged before the read began, whichever node is asked. */
+    /**
+     * Returns the linearizable level. On any node, a linearizable read sees every write that was acknowledged before
+     * the read began.
+     *
+     * @return the linearizable level
+     */
     public static ReadConsistency linearizable() {
         return LINEARIZABLE;
     }
 
     /**
-     * May miss writes acknowledged within the last {@code maxStaleness}; answered by the local replica when it was
-     * confirmed to be that fresh by a round with its leader, and otherwise as a linearizable read.
+     * Returns a level at which a read may miss recent writes. The local replica answers the read if its leader has
+     * confirmed within {@code maxStaleness} that the replica is up to date. Otherwise, the read is executed as a
+     * linearizable read.
      *
+     * @param maxStaleness how recently acknowledged a write may be and still be missed
+     * @return a level with the given bound
      * @throws IllegalArgumentException if {@code maxStaleness} is negative
      */
     public static ReadConsistency boundedStale(Duration maxStaleness) {
@@ -48,19 +64,30 @@ public final class ReadConsistency {
     }
 
     /**
-     * Whatever the local replica has, however old; never waits for another node. A node without a replica of the key's
-     * shard, or whose replica has failed, forwards the read to some replica.
+     * Returns a level at which a read returns the local replica's value, however stale, without waiting for another
+     * node. If this node has no replica of the key's shard, or its replica has failed, the node forwards the read to
+     * any other replica.
+     *
+     * @return the local level
      */
     public static ReadConsistency local() {
         return LOCAL;
     }
 
-    /** The kind. */
+    /**
+     * Returns the consistency level.
+     *
+     * @return the level without its parameters
+     */
     public Kind kind() {
         return kind;
     }
 
-    /** The bound of {@link Kind#BOUNDED_STALE}; zero for the other kinds. */
+    /**
+     * Returns the staleness bound.
+     *
+     * @return the bound for {@link Kind#BOUNDED_STALE}, or zero for the other levels
+     */
     public Duration maxStaleness() {
         return maxStaleness;
     }

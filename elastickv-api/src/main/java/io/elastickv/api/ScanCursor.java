@@ -1,21 +1,35 @@
 package io.elastickv.api;
 
 /**
- * A position in a scan of all keys. The scan begins at {@link #START} and has ended when {@link #isStart()} is true of
- * the cursor returned. A cursor is a plain number that any node understands, so it may be kept, sent and resumed
- * elsewhere. A key that exists from the scan's beginning to its end is returned at least once; one that is created or
- * deleted meanwhile may or may not be.
+ * A position in a scan over all keys. A scan begins at {@link #START} and is complete when a page's next cursor is
+ * {@code START} again.
  *
- * @param value the position, never negative; 0 is the beginning
+ * <pre>{@code
+ * ScanCursor cursor = ScanCursor.START;
+ * do {
+ *     ScanPage page = node.store().scan(cursor, 1_000);
+ *     page.keys().forEach(key -> System.out.println(key.toUtf8()));
+ *     cursor = page.next();
+ * } while (!cursor.isStart());
+ * }</pre>
+ *
+ * <p>A scan returns every key that exists during the whole scan at least once. A key that is created or deleted during
+ * the scan may or may not be returned.
+ *
+ * <p>A cursor is a plain number that is valid on every node. You can store a cursor, send it to another process, and
+ * resume the scan there.
+ *
+ * @param value the position, which is 0 at the beginning and never negative
  */
 public record ScanCursor(long value) {
 
-    /** The beginning of a scan, and the mark of its end. */
+    /** The cursor that begins a scan. As the next cursor of a page, this value marks the end of the scan. */
     public static final ScanCursor START = new ScanCursor(0);
 
     /**
-     * Checks the value.
+     * Creates a cursor from its numeric value.
      *
+     * @param value the position, which is 0 at the beginning and never negative
      * @throws IllegalArgumentException if {@code value} is negative
      */
     public ScanCursor {
@@ -24,7 +38,11 @@ public record ScanCursor(long value) {
         }
     }
 
-    /** Whether this is {@link #START}. */
+    /**
+     * Returns whether this cursor equals {@link #START}.
+     *
+     * @return {@code true} if this cursor marks the beginning or the end of a scan
+     */
     public boolean isStart() {
         return value == 0;
     }

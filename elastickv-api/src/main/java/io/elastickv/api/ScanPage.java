@@ -3,14 +3,19 @@ package io.elastickv.api;
 import java.util.List;
 
 /**
- * A part of a scan.
+ * One page of a scan, as returned by {@link KeyValueStore#scan}.
  *
- * @param keys some keys, possibly none although the scan goes on, possibly a few more than the limit; unmodifiable
- * @param next where to go on; {@link ScanCursor#isStart()} when this was the last page
+ * @param keys an unmodifiable list of keys; the list may be empty even though more pages follow, and may contain
+ *     slightly more keys than the requested limit
+ * @param next the cursor for the next page, or {@link ScanCursor#START} if this is the last page
  */
 public record ScanPage(List<Bytes> keys, ScanCursor next) {
 
-    /** Whether the scan has ended with this page. */
+    /**
+     * Returns whether this is the last page of the scan.
+     *
+     * @return {@code true} if no more pages follow
+     */
     public boolean isLast() {
         return next.isStart();
     }

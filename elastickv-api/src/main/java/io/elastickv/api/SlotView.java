@@ -2,12 +2,26 @@ package io.elastickv.api;
 
 import java.util.List;
 
-/** The keys of one slot. Calls end as those of the {@link KeyValueStore} that gave it. Thread-safe. */
+/**
+ * A view of the keys in one slot, obtained from {@link KeyValueStore#slot}. Operations have the timeout of that store
+ * and throw the same exceptions. Implementations are thread-safe.
+ */
 public interface SlotView {
 
-    /** Counts them, linearizably. */
+    /**
+     * Counts the keys in the slot. The count is linearizable.
+     *
+     * @return the number of keys
+     * @throws InvalidRequestException if the slot is not between 0 and 16383
+     */
     long size();
 
-    /** Returns up to {@code limit} of them, linearizably. */
+    /**
+     * Lists the keys in the slot. The read is linearizable.
+     *
+     * @param limit the maximum number of keys to return
+     * @return up to {@code limit} keys
+     * @throws InvalidRequestException if {@code limit} is negative, or the slot is not between 0 and 16383
+     */
     List<Bytes> keys(int limit);
 }

@@ -6,47 +6,118 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads and writes of any keys, see {@link KeyValueStore#transact}. All reads are of one moment, and see the
- * transaction's own writes. Each read checks those before it, so read many keys with {@link #getAll}. For the thread
- * that runs the body.
+ * Reads and writes keys in any slots as part of a transaction. {@link KeyValueStore#transact} passes an instance to the
+ * transaction's body. Use the instance only inside the body and only on the thread that runs the body.
+ *
+ * <pre>{@code
+ * DistributedMap<String, Long> accounts = node.map("accounts", Codecs.utf8(), Codecs.int64());
+ * long balance = node.store().transact(tx -> {
+ *     long remaining = tx.get(accounts, "ann").orElse(0L) - 30;
+ *     tx.put(accounts, "ann", remaining);
+ *     tx.put(accounts, "bob", tx.get(accounts, "bob").orElse(0L) + 30);
+ *     return remaining;
+ * });
+ * }</pre>
+ *
+ * <p>All reads see a consistent snapshot, together with the transaction's own writes. Writes are buffered until the
+ * transaction commits. Each read also checks that the keys read earlier have not changed, so use {@link #getAll} to
+ * read many keys. If an earlier key has changed, the read aborts the attempt with a
+ * {@link java.util.concurrent.CancellationException}, and the body runs again.
+ *
+ * <p>The methods throw {@link InvalidRequestException} if the transaction exceeds {@link #MAX_KEYS} or
+ * {@link #MAX_BYTES}, and {@link IllegalStateException} if they are called after the body has returned.
  */
 public interface Transaction {
-    /** The most keys that it may read or write. */
+    /** The maximum number of distinct keys that a transaction may read or write. */
     int MAX_KEYS = 1_000;
 
-    /** The most bytes of its keys and of the values that it writes. */
+    /** The maximum total size, in bytes, of a transaction's keys and of the values that it writes (4 MiB). */
     int MAX_BYTES = 4 << 20;
 
-    /** Reads a key. */
+    /**
+     * Reads the value of a key.
+     *
+     * @param key the key to read
+     * @return the value, or an empty optional if the key does not exist
+     */
     default Optional<Bytes> get(Bytes key) {
         return Optional.ofNullable(getAll(List.of(key)).get(key));
     }
 
-    /** Reads an entry of a map. */
+    /**
+     * Reads an entry of a map.
+     *
+     * @param <K> the type of the map's keys
+     * @param <V> the type of the map's values
+     * @param map a map obtained from {@link ElastickvNode#map}
+     * @param key the key of the entry
+     * @return the value, or an empty optional if the map does not contain the key
+     * @throws CodecException if the stored value cannot be decoded
+     */
     <K, V> Optional<V> get(DistributedMap<K, V> map, K key);
 
-    /** The values that exist. */
+    /**
+     * Reads the values of several keys.
+     *
+     * @param keys the keys to read
+     * @return the keys that exist and their values
+     */
     Map<Bytes, Bytes> getAll(Collection<Bytes> keys);
 
-    /** Writes a key, without expiry. */
+    /**
+     * Sets the value of a key and removes any expiry.
+     *
+     * @param key the key to write
+     * @param value the new value
+     */
     default void put(Bytes key, Bytes value) {
         put(key, value, Expiry.never());
     }
 
-    /** Writes a key. */
+    /**
+     * Sets the value and the expiry of a key.
+     *
+     * @param key the key to write
+     * @param value the new value
+     * @param expiry the expiry of the key
+     */
     void put(Bytes key, Bytes value, Expiry expiry);
 
-    /** Writes an entry of a map, as its {@link DistributedMap#put} would. */
+    /**
+     * Writes an entry of a map. The map's expiry and maximum size apply as they do for {@link DistributedMap#put}.
+     *
+     * @param <K> the type of the map's keys
+     * @param <V> the type of the map's values
+     * @param map a map obtained from {@link ElastickvNode#map}
+     * @param key the key of the entry
+     * @param value the new value
+     * @throws IllegalArgumentException if the map was not obtained from a node
+     */
     <K, V> void put(DistributedMap<K, V> map, K key, V value);
 
-    /** Deletes a key. */
+    /**
+     * Deletes a key.
+     *
+     * @param key the key to delete
+     */
     void delete(Bytes key);
 
-    /** Removes an entry of a map. */
+    /**
+     * Removes an entry from a map.
+     *
+     * @param <K> the type of the map's keys
+     * @param map the map
+     * @param key the key of the entry
+     */
     default <K> void delete(DistributedMap<K, ?> map, K key) {
         delete(map.storeKey(key));
     }
 
-    /** It commits only while this grant is held; otherwise {@link InvalidRequestException} says so. */
+    /**
+     * Makes the commit depend on a lock, permit or leadership. If the fence's grant is not held when the transaction
+     * commits, nothing is written and {@link KeyValueStore#transact} throws {@link InvalidRequestException}.
+     *
+     * @param fence the fence of the grant that must be held
+     */
     void require(Fence fence);
 }

@@ -3,19 +3,28 @@ package io.elastickv.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * No leader or no majority of the shard could be reached before the deadline, or the node is closed or has failed. The
- * operation had no effect. Try again later, or through another node.
+ * Thrown when the shard's leader or a majority of its replicas could not be reached within the timeout, or when the
+ * local node is closed or has failed. The operation had no effect. Retry later or through another node.
  */
 public final class UnavailableException extends NotAppliedException {
 
     private static final long serialVersionUID = 1L;
 
-    /** With a message. */
+    /**
+     * Creates an exception without a cause.
+     *
+     * @param message the detail message
+     */
     public UnavailableException(String message) {
         super(message, null);
     }
 
-    /** With a message and a cause. */
+    /**
+     * Creates an exception with a cause.
+     *
+     * @param message the detail message
+     * @param cause the cause, or null if there is none
+     */
     public UnavailableException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }

@@ -1,19 +1,29 @@
 package io.elastickv.api;
 
 /**
- * Access to the array of {@link Bytes} without a copy, for adapters on a hot path. Whoever uses this promises that the
- * array is never changed again.
+ * Converts between {@link Bytes} and arrays without copying, for performance-critical code such as protocol adapters.
+ * The caller must ensure that an array is never modified after being passed to or returned from this class.
  */
 public final class UnsafeBytes {
 
     private UnsafeBytes() {}
 
-    /** Wraps {@code array} without a copy; the array passes to the result and must not be changed afterwards. */
+    /**
+     * Wraps an array without copying. The result takes ownership of the array.
+     *
+     * @param array the array, which must not be modified afterwards
+     * @return a sequence backed by the array
+     */
     public static Bytes wrap(byte[] array) {
         return new Bytes(array);
     }
 
-    /** The array behind {@code bytes}; it must not be changed. */
+    /**
+     * Returns the array that backs a sequence, without copying.
+     *
+     * @param bytes the sequence
+     * @return the backing array, which must not be modified
+     */
     public static byte[] array(Bytes bytes) {
         return bytes.array;
     }

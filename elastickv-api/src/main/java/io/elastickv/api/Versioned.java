@@ -4,10 +4,12 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A value of a {@link DistributedMap}, as {@link VersionedValue} is one of the store.
+ * A value of a {@link DistributedMap} together with its version and expiry. This type is the decoded counterpart of
+ * {@link VersionedValue}.
  *
- * @param value the value
- * @param version grows with every change of the key
- * @param expiresAt when the key expires, if it does
+ * @param <V> the type of the value
+ * @param value the decoded value
+ * @param version a number that increases with every write of the entry's value
+ * @param expiresAt the time at which the entry expires, or empty if the entry does not expire
  */
 public record Versioned<V>(V value, long version, Optional<Instant> expiresAt) {}

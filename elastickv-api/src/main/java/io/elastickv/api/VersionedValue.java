@@ -4,11 +4,14 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A value as it is stored.
+ * A stored value together with its version and expiry.
+ *
+ * <p>The version increases with every write of the key's value, even if the key is deleted and created again. Changing
+ * only the expiry does not change the version. Pass the version to {@link KeyValueStore#compareAndSet(Bytes, long,
+ * Bytes)} to update the key only if the value has not been written since.
  *
  * @param value the value
- * @param version the modification index of the last change of the value; it grows with every change of the key (also
- *     across delete and re-creation) and is what {@code compareAndSet} by version compares
- * @param expiresAt when the key expires, if it does
+ * @param version the modification index of the last write of the value
+ * @param expiresAt the time at which the key expires, or empty if the key does not expire
  */
 public record VersionedValue(Bytes value, long version, Optional<Instant> expiresAt) {}

@@ -3,10 +3,11 @@ package io.elastickv.api;
 import java.util.Optional;
 
 /**
- * The outcome of a conditional write or delete.
+ * The result of a conditional write or delete. For the meaning of the components in a batch, see {@link BatchResult}.
  *
- * @param applied whether the condition held and the write took effect
- * @param version the version that the key has now; 0 if it does not exist
- * @param previous what the key had before, if it existed and the caller asked for it
+ * @param applied whether the condition held and the operation took effect
+ * @param version the version of the key after the operation, or 0 if the key does not exist
+ * @param previous the value before the operation; empty if the key did not exist or the previous value was not
+ *     requested
  */
 public record WriteResult(boolean applied, long version, Optional<VersionedValue> previous) {}
