@@ -1,19 +1,25 @@
 package io.elastickv.api;
 
 /**
- * The kill switch: how much the cluster does to its placement without being asked. Whatever it says,
- * {@link ClusterView#plan} tells what would be done, and what an operator asks for by name is done, but for
- * {@link ClusterAdmin#drainNode} and {@link ClusterAdmin#setReplicationFactor}, which need more than {@link #OFF}.
+ * Specifies which changes to the placement the cluster makes automatically. The <em>placement</em> is the assignment of
+ * slots to shards, and of replicas and leaders to nodes. Set the level with {@link ClusterAdmin#setAutomation}.
+ *
+ * <p>At every level, {@link ClusterView#plan} shows the changes that the cluster would make, and the cluster executes
+ * explicit requests from an operator. There are two exceptions at level {@link #OFF}: {@link ClusterAdmin#drainNode} is
+ * rejected, and {@link ClusterAdmin#setReplicationFactor} changes no replicas until the level is raised.
  */
 public enum Automation {
-    /** Nothing. Operations that have begun are brought to their end. */
+    /** Starts no automatic changes. Operations that are already in progress run to completion. */
     OFF,
     /**
-     * What keeps the data safe and what an operator asked for: dead replicas are replaced, the replication factor is
-     * followed, replicas are spread over the zones, nodes are drained; the application is asked for nodes that are
-     * missing.
+     * Makes only the changes that keep the data safe or that an operator has requested. The cluster replaces the
+     * replicas of failed nodes, maintains the replication factor, spreads replicas across zones, and drains nodes. The
+     * cluster also asks the {@link NodeProvisioner} for nodes if there are too few.
      */
     REPAIRS,
-    /** All: also splits, merges, relief of hot keys, and balancing. */
+    /**
+     * Makes all changes. In addition to the {@link #REPAIRS}, the cluster splits and merges shards, relieves hot keys,
+     * and balances load.
+     */
     ALL
 }

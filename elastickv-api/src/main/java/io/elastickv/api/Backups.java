@@ -5,55 +5,85 @@ import java.time.Duration;
 import java.util.function.BiConsumer;
 
 /**
- * Backups of the whole cluster in one file: the keys, their values and the times at which they expire. Versions are not
- * kept, they are given anew where the keys are restored. Works from members and from storage-less nodes; the file is on
- * the machine of the node that is asked. All methods block. Thread-safe.
+ * Exports the whole cluster to a single backup file and restores such files. Obtain an instance from
+ * {@link ElastickvNode#backups()} of any node, including a storage-less node. The file is on that node's machine. All
+ * methods block. Implementations are thread-safe.
  *
- * <p>What goes wrong with the file itself, such as a full disk, is an {@link java.io.UncheckedIOException} whose
- * message names the file and what to do.
+ * <pre>{@code
+ * Path file = Path.of("all.backup");
+ * node.backups().exportTo(file, Duration.ofMinutes(10));
+ *
+ * // Later, in a new cluster:
+ * node.backups().importFrom(file, ImportMode.INTO_EMPTY, Duration.ofMinutes(10));
+ * }</pre>
+ *
+ * <p>A backup contains the keys, their values and their expiry times. Versions are not saved; restored keys get new
+ * versions.
+ *
+ * <p>A file system error, such as a full disk, causes an {@link java.io.UncheckedIOException} whose message names the
+ * file and suggests a remedy. A timeout that is not positive causes an {@link IllegalArgumentException}.
  */
 public interface Backups {
 
     /**
-     * Writes all that the cluster holds into a new file, as it was at one moment during the call: every write that was
-     * acknowledged before that moment is in it, and none that was begun after it. Reads go on meanwhile, writes wait
-     * for a few milliseconds. The file appears under its name when it is complete and durable.
+     * Writes a consistent snapshot of the whole cluster to a new file. The snapshot is taken at one point in time
+     * during the call. The snapshot contains every write that was acknowledged before that point and no write that
+     * began later.
      *
-     * @param file where to; an existing file is not touched
-     * @param timeout for all of it
-     * @throws InvalidRequestException if there is such a file already
-     * @throws UnavailableException if the shards' leaders were not reached, or did not last, within {@code timeout};
-     *     there is no file then
+     * <p>Reads continue during the export, and writes are paused for a few milliseconds. The file appears under its
+     * final name only when it is complete and synced to disk.
+     *
+     * @param file the file to create; an existing file is never overwritten
+     * @param timeout the maximum duration of the whole export
+     * @return a description of the backup
+     * @throws InvalidRequestException if the file already exists
+     * @throws UnavailableException if the shards' leaders could not be reached, or did not remain leaders long enough,
+     *     within the timeout; no file is created
      */
     BackupInfo exportTo(Path file, Duration timeout);
 
     /**
-     * Writes the keys of a backup into the cluster, which may have any number of nodes and shards. The whole file is
-     * verified before anything is written. A key whose time to expire has passed is not restored. An import that did
-     * not get through is repeated with {@link ImportMode#OVER_EXISTING}: doing it twice does no harm.
+     * Restores the keys of a backup into the cluster. The cluster may have any number of nodes and shards. The whole
+     * file is verified before any key is written. Keys that have expired since the backup are not restored.
      *
-     * <p>It is not one step: who reads meanwhile sees a part of the keys.
+     * <p>The import is not atomic, so concurrent readers may see only some of the keys. If an import fails partway,
+     * repeat the import with {@link ImportMode#OVER_EXISTING}. Importing a key twice is harmless.
      *
-     * @param timeout for all of it
-     * @throws InvalidRequestException if the file is missing ({@code INVALID_ARGUMENT}), no backup or damaged
-     *     ({@code DAMAGED}), written by a newer version ({@code UNSUPPORTED}), or the cluster has keys and {@code mode}
-     *     does not allow that ({@code NOT_EMPTY}); nothing was written
-     * @throws UnavailableException if the cluster was not reached; nothing was written
-     * @throws OutcomeUnknownException if a part was written; the message says how much
+     * @param file the backup file
+     * @param mode how to treat keys that already exist in the cluster
+     * @param timeout the maximum duration of the whole import
+     * @return the numbers of restored and expired keys
+     * @throws InvalidRequestException if the file does not exist (reason {@code INVALID_ARGUMENT}), is corrupt or not a
+     *     backup ({@code DAMAGED}), or was written by a newer release ({@code UNSUPPORTED}), or if the cluster contains
+     *     keys and {@code mode} requires an empty cluster ({@code NOT_EMPTY}); nothing was written
+     * @throws UnavailableException if the cluster could not be reached; nothing was written
+     * @throws OutcomeUnknownException if the import failed after some keys were written; the message states how many
      */
     ImportResult importFrom(Path file, ImportMode mode, Duration timeout);
 
     /**
-     * Reads a backup and checks every byte of it, without a cluster.
+     * Reads a backup file and verifies all of its contents. This method does not contact the cluster.
      *
-     * @throws InvalidRequestException as {@link #importFrom} does
+     * @param file the backup file
+     * @return a description of the backup
+     * @throws InvalidRequestException if the file does not exist (reason {@code INVALID_ARGUMENT}), is corrupt or not a
+     *     backup ({@code DAMAGED}), or was written by a newer release ({@code UNSUPPORTED})
      */
     BackupInfo verify(Path file);
 
     /**
-     * Shows the keys that begin with {@code prefix}, and their values, as they all were at one moment. Writes wait for
-     * a few milliseconds. It needs a temporary file for what it shows, and heap for those keys. Unless they are of a
-     * small map, it reads all of the store, and waits for checkpoints that are being written.
+     * Passes a consistent snapshot of all keys with a given prefix to a visitor. Writes are paused for a few
+     * milliseconds while the snapshot is taken.
+     *
+     * <p>The matching keys and values pass through a temporary file, and the matching keys must fit in the heap. Unless
+     * the keys belong to a small {@link DistributedMap}, this method reads the whole store and waits for any
+     * checkpoints that are being written.
+     *
+     * @param prefix the prefix of the keys to visit
+     * @param timeout the maximum duration of the scan
+     * @param visitor receives each key and its value
+     * @throws UnavailableException if the snapshot could not be taken within the timeout
+     * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default void scan(Bytes prefix, Duration timeout, BiConsumer<Bytes, Bytes> visitor) {
         throw new UnsupportedOperationException("scan");

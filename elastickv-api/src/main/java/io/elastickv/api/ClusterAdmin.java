@@ -5,141 +5,193 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What an operator changes in a cluster, through any of its nodes. {@link ClusterView} shows the effect. Thread-safe.
+ * Makes administrative changes to the cluster. Obtain an instance from {@link ElastickvNode#admin()} of any node, and
+ * use {@link ClusterView} to observe the effects. Implementations are thread-safe.
+ *
+ * <pre>{@code
+ * // Move all replicas off node n4, so that n4 can be shut down.
+ * node.admin().drainNode("n4", Duration.ofMinutes(5));
+ * }</pre>
+ *
+ * <p>Every method blocks for at most the given timeout. A timeout does not necessarily cancel the change; see the
+ * individual methods.
  */
 public interface ClusterAdmin {
 
     /**
-     * Hands the leadership of a shard to the replica on {@code node}; blocks for at most {@code timeout}.
+     * Transfers the leadership of a shard to the replica on the given node.
      *
-     * @throws UnavailableException if it did not happen in time; the old leader goes on
-     * @throws InvalidRequestException if there is no such shard, or no voter of it on {@code node}
+     * @param shardId the ID of the shard
+     * @param node the name of the node that should lead the shard
+     * @param timeout the maximum time to wait
+     * @throws UnavailableException if the transfer did not complete in time; the previous leader continues to lead
+     * @throws InvalidRequestException if the shard does not exist or has no voting replica on the node
      */
     void transferLeadership(int shardId, String node, Duration timeout);
 
     /**
-     * Adds a replica of a shard on {@code node}: it is made there, gets the data while the shard goes on serving, and
-     * then votes. Blocks for at most {@code timeout}. What has begun when the time is up goes on; calling again waits
-     * for it.
+     * Adds a replica of a shard on the given node. The new replica copies the shard's data while the shard continues to
+     * serve requests, and then becomes a voter. If the timeout expires after the change has started, the change
+     * continues. Call this method again to keep waiting.
      *
-     * @throws InvalidRequestException if there is no such shard, no such node that stores data, or a replica there
-     *     already
-     * @throws UnavailableException if it is not complete in time; the message says what is missing
+     * @param shardId the ID of the shard
+     * @param node the name of the node that should store the new replica
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the shard does not exist, the node is not a member that stores data, or the
+     *     node already has a replica of the shard
+     * @throws UnavailableException if the change did not complete in time; the message states what is missing
      */
     void addReplica(int shardId, String node, Duration timeout);
 
     /**
-     * Takes the replica on {@code node}, be it the leader's, out of a shard; the node deletes its data soon after. The
-     * shard keeps serving. Blocks for at most {@code timeout}; what has begun when the time is up may still happen.
+     * Removes a shard's replica from the given node. The replica may be the leader. The shard continues to serve
+     * requests, and the node deletes the replica's data shortly afterwards. If the timeout expires, the removal may
+     * still take effect.
      *
-     * @throws InvalidRequestException if there is no such shard, no replica on {@code node}, or no other one
-     * @throws UnavailableException if it is not done in time, such as because the remaining replicas would be no
-     *     connected majority; the message says so
+     * @param shardId the ID of the shard
+     * @param node the name of the node whose replica should be removed
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the shard does not exist, the node has no replica of the shard, or that
+     *     replica is the shard's only replica
+     * @throws UnavailableException if the change did not complete in time, for example because a majority of the
+     *     remaining replicas would not be reachable; the message states the reason
      */
     void removeReplica(int shardId, String node, Duration timeout);
 
     /**
-     * Changes how much is done to the placement without being asked; what has begun is brought to its end all the same.
-     * Blocks for at most {@code timeout}.
+     * Sets which changes to the placement the cluster makes automatically. Operations that are already in progress run
+     * to completion.
      *
-     * @throws UnavailableException if it is not in effect in time; it may still come into effect
+     * @param automation the new automation level
+     * @param timeout the maximum time to wait
+     * @throws UnavailableException if the setting did not take effect in time; the setting may still take effect
      */
     void setAutomation(Automation automation, Duration timeout);
 
     /**
-     * Changes how many replicas each shard should have. Replicas are added or removed in the background, within the
-     * budgets; {@link ClusterView#operations} shows it. Blocks for at most {@code timeout}.
+     * Sets the number of replicas that each shard should have. This method returns when the setting is in effect. The
+     * cluster then adds or removes replicas in the background, a limited number at a time.
+     * {@link ClusterView#operations} shows the progress.
      *
-     * @throws InvalidRequestException if {@code replicas} is less than 1 or more than 7
-     * @throws UnavailableException if it is not in effect in time; it may still come into effect
+     * @param replicas the number of replicas per shard, from 1 to 7
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if {@code replicas} is out of range
+     * @throws UnavailableException if the setting did not take effect in time; the setting may still take effect
      */
     void setReplicationFactor(int replicas, Duration timeout);
 
     /**
-     * Lets a node give away all its leaderships and then its replicas, so that it can leave without any request
-     * failing, and waits until it has none; blocks for at most {@code timeout}. What has begun when the time is up goes
-     * on; calling again waits for it.
+     * Moves all leaderships and then all replicas off a node, and waits until the node has none left. The node can then
+     * leave the cluster without causing any request to fail. If the timeout expires after the drain has started, the
+     * drain continues. Call this method again to keep waiting.
      *
-     * @throws InvalidRequestException if there is no such node that stores data, or too few others to take its
-     *     replicas, or the automation is {@link Automation#OFF}
-     * @throws UnavailableException if it is not empty in time; the message says what is left
+     * @param node the name of the node to drain
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the node is not a member that stores data, there are too few other nodes to
+     *     take its replicas, or the automation level is {@link Automation#OFF}
+     * @throws UnavailableException if the node was not drained in time; the message states what remains on the node
      */
     void drainNode(String node, Duration timeout);
 
     /**
-     * Lets a node that drains stay after all; nothing happens if it does not drain. What it has given away comes back
-     * as the balance asks for it. Blocks for at most {@code timeout}.
+     * Cancels the drain of a node, so that the node stays in the cluster. Replicas and leaderships move back to the
+     * node only as far as balancing requires. This method has no effect if the node is not draining.
      *
-     * @throws InvalidRequestException if there is no such node that stores data: it may have left already
-     * @throws UnavailableException if that is not in effect in time
+     * @param node the name of the node
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the node is not a member that stores data, for example because the drain has
+     *     already completed
+     * @throws UnavailableException if the cancellation did not take effect in time
      */
     void cancelDrain(String node, Duration timeout);
 
     /**
-     * Splits a shard in place: a new one gets its slots from {@code firstSlot} on, on the same nodes. Blocks for at
-     * most {@code timeout}; what has begun when the time is up goes on.
+     * Splits a shard in two. The new shard takes over the slots from {@code firstSlot} upwards and has its replicas on
+     * the same nodes. If the timeout expires after the split has started, the split continues.
      *
-     * @return the number of the new shard
-     * @throws InvalidRequestException if there is no such shard, or {@code firstSlot} is not one of its slots but the
-     *     first
-     * @throws UnavailableException if it is not done in time
+     * @param shardId the ID of the shard to split
+     * @param firstSlot the first slot of the new shard
+     * @param timeout the maximum time to wait
+     * @return the ID of the new shard
+     * @throws InvalidRequestException if the shard does not exist, does not own {@code firstSlot}, or has
+     *     {@code firstSlot} as its lowest slot
+     * @throws UnavailableException if the split did not complete in time
      */
     int splitShard(int shardId, int firstSlot, Duration timeout);
 
     /**
-     * Merges a shard with the one whose slots follow its own, which ceases to be. Blocks for at most {@code timeout};
-     * what has begun when the time is up goes on.
+     * Merges a shard with the shard that owns the slots directly after its own. The first shard takes over those slots,
+     * and the second shard is removed. If the timeout expires after the merge has started, the merge continues.
      *
-     * @throws InvalidRequestException if there is no such shard, or none that follows it
-     * @throws UnavailableException if it is not done in time
+     * @param leftShardId the ID of the shard with the lower slots
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the shard does not exist, or no shard follows it
+     * @throws UnavailableException if the merge did not complete in time
      */
     void mergeShards(int leftShardId, Duration timeout);
 
     /**
-     * Moves a replica, leader or not, from one node to another while the shard goes on serving. Blocks for at most
-     * {@code timeout}; what has begun when the time is up goes on.
+     * Moves a shard's replica from one node to another. The replica may be the leader, and the shard continues to serve
+     * requests. If the timeout expires after the move has started, the move continues.
      *
-     * @throws InvalidRequestException if there is no such shard, no replica of it on {@code from}, one on {@code to}
-     *     already, or no such node that stores data
-     * @throws UnavailableException if it is not done in time; the message says what is missing
+     * @param shardId the ID of the shard
+     * @param from the name of the node that has the replica
+     * @param to the name of the node that should receive the replica
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the shard does not exist, {@code from} has no replica of the shard, {@code to}
+     *     already has a replica of the shard, or {@code to} is not a member that stores data
+     * @throws UnavailableException if the move did not complete in time; the message states what is missing
      */
     void moveReplica(int shardId, String from, String to, Duration timeout);
 
     /**
-     * Lets the shards that {@link ClusterView#lostMajorities} names go on from the most complete replica that is left
-     * of each. <b>What only the lost replicas had is lost for good, acknowledged or not.</b> Restoring a backup, or
-     * bringing a lost directory back, are the other ways, and this one closes the second: a lost node that comes back
-     * with its data is refused as soon as it meets one that knows of this, and has to be given an empty directory. Two
-     * lost nodes that meet nobody else could still serve what they have, so see to it that they do not start. Blocks
-     * for at most {@code timeout}; what has begun when the time is up goes on, and calling again waits for it.
+     * Forces shards that have permanently lost a majority of their replicas to resume service. Each shard that
+     * {@link ClusterView#lostMajorities} reports continues from its most up-to-date surviving replica. <b>Writes that
+     * only the lost replicas had are lost permanently, even if they were acknowledged.</b>
      *
-     * @param lostNodes as in {@link ClusterView#lostMajorities}
-     * @return what was lost so
-     * @throws InvalidRequestException as there
-     * @throws UnavailableException as there, or if the shards have no leaders in time
+     * <p>The alternatives are to restore a backup or to recover a lost node's data directory. Calling this method rules
+     * out the second alternative. If a lost node returns with its old data, the node is rejected as soon as it contacts
+     * a node that knows about the recovery, and must be restarted with an empty directory. However, two lost nodes that
+     * reach only each other could still serve their old data. Make sure that the lost nodes do not start with their old
+     * directories.
+     *
+     * <p>If the timeout expires after the recovery has started, the recovery continues. Call this method again to keep
+     * waiting.
+     *
+     * @param lostNodes the names of the nodes whose data is permanently lost; nodes that have already restarted with an
+     *     empty directory may be omitted
+     * @param timeout the maximum time to wait
+     * @return the affected shards and the data that each may have lost
+     * @throws InvalidRequestException if a named node is not a member, or is connected and still has its data
+     * @throws UnavailableException if a member that is not named did not answer in time, or the shards did not elect
+     *     leaders in time
      */
     List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout);
 
     /**
-     * The versions of the cluster and its nodes. Blocks for at most {@code timeout}.
+     * Returns the active cluster version and the versions that the nodes support.
      *
-     * @throws UnavailableException if this node has not caught up with what the others know in time
+     * @param timeout the maximum time to wait
+     * @return the status of the rolling upgrade
+     * @throws UnavailableException if this node could not catch up with the cluster's metadata in time
      */
     UpgradeStatus upgradeStatus(Duration timeout);
 
     /**
-     * Keeps the cluster on its present version although all nodes are updated, so that they can be taken back. Blocks
-     * for at most {@code timeout}.
+     * Keeps the cluster at its current cluster version, even after all nodes have been upgraded. While the hold is in
+     * effect, the nodes can be rolled back to the previous release. Call this method before you upgrade the first node.
      *
-     * @throws UnavailableException if it is not in effect in time; it may still come into effect
+     * @param timeout the maximum time to wait
+     * @throws UnavailableException if the hold did not take effect in time; the hold may still take effect
      */
     void holdUpgrade(Duration timeout);
 
     /**
-     * Ends a hold: the next version is activated as soon as all nodes understand it, which cannot be undone. Blocks for
-     * at most {@code timeout}.
+     * Ends a hold that {@link #holdUpgrade} started. The cluster activates the next cluster version as soon as all
+     * nodes support that version. The activation cannot be undone.
      *
-     * @throws UnavailableException if it is not in effect in time; it may still come into effect
+     * @param timeout the maximum time to wait
+     * @throws UnavailableException if the change did not take effect in time; the change may still take effect
      */
     void resumeUpgrade(Duration timeout);
 }

@@ -3,45 +3,105 @@ package io.elastickv.api;
 import java.util.Optional;
 
 /**
- * Something that happened in the cluster. Later versions add kinds of events, so this type is not sealed: a listener
- * ignores those that it does not know. Changes of operations, members and settings are told on every node.
+ * An event in the cluster, as delivered to a {@link ClusterListener}. Events about placement operations, members and
+ * settings are delivered on every node.
+ *
+ * <p>This interface is not sealed, because later releases may add kinds of events. A listener should ignore events of
+ * kinds that it does not know.
  */
 public interface ClusterEvent {
 
-    /** A shard has another leader, or none that is known. */
+    /**
+     * A shard has a new leader, or has lost its leader.
+     *
+     * @param shard the ID of the shard
+     * @param term the Raft term
+     * @param leader the name of the node that leads the shard, or empty if no leader is known
+     */
     record LeaderChanged(int shard, long term, Optional<String> leader) implements ClusterEvent {}
 
-    /** A shard serves, lacks a leader, or its local replica failed. */
+    /**
+     * A shard has started serving requests or has lost its leader, or the shard's replica on the local node has failed.
+     *
+     * @param shard the ID of the shard
+     * @param state the new state
+     */
     record ShardStateChanged(int shard, ShardInfo.State state) implements ClusterEvent {}
 
-    /** A node, member or not, is connected to the local one. */
+    /**
+     * A node has connected to the local node. The node may be a member or a storage-less node.
+     *
+     * @param node the name of the node
+     */
     record NodeReachable(String node) implements ClusterEvent {}
 
-    /** A node is not connected any more; a member stays one. */
+    /**
+     * A node has lost its connection to the local node. An unreachable member remains a member.
+     *
+     * @param node the name of the node
+     */
     record NodeUnreachable(String node) implements ClusterEvent {}
 
-    /** A node became a member. */
+    /**
+     * A node has become a member of the cluster.
+     *
+     * @param node the name of the node
+     * @param address the node's address as {@code host:port}
+     */
     record MemberAdded(String node, String address) implements ClusterEvent {}
 
-    /** A member is ready for replicas, drains, or stays after all. */
+    /**
+     * A member has entered another lifecycle stage. For example, the member has become ready for replicas, has started
+     * draining, or has had its drain cancelled.
+     *
+     * @param node the name of the node
+     * @param before the previous stage
+     * @param now the new stage
+     */
     record MemberLifecycleChanged(String node, NodeInfo.Lifecycle before, NodeInfo.Lifecycle now)
             implements ClusterEvent {}
 
-    /** A node is no member any more. */
+    /**
+     * A node has been removed from the cluster's members.
+     *
+     * @param node the name of the node
+     */
     record MemberRemoved(String node) implements ClusterEvent {}
 
-    /** Each shard is to have another number of replicas. */
+    /**
+     * The number of replicas that each shard should have has changed.
+     *
+     * @param before the previous replication factor
+     * @param now the new replication factor
+     */
     record ReplicationFactorChanged(int before, int now) implements ClusterEvent {}
 
-    /** More or less is done to the placement without being asked. */
+    /**
+     * The automation level has changed.
+     *
+     * @param before the previous level
+     * @param now the new level
+     */
     record AutomationChanged(Automation before, Automation now) implements ClusterEvent {}
 
-    /** Something is being done to the placement. */
+    /**
+     * A placement operation, such as a split or a replica move, has started.
+     *
+     * @param operation the operation
+     */
     record OperationStarted(OperationInfo operation) implements ClusterEvent {}
 
-    /** An operation has ended; {@link OperationInfo#outcome} says how. */
+    /**
+     * A placement operation has ended.
+     *
+     * @param operation the operation, including its {@linkplain OperationInfo#outcome() outcome}
+     */
     record OperationEnded(OperationInfo operation) implements ClusterEvent {}
 
-    /** The local node has stopped serving for good, and is to be closed; the reason says what to do. */
+    /**
+     * The local node has permanently stopped serving requests. The application should close the node.
+     *
+     * @param reason a description of the failure and of the remedy
+     */
     record NodeFailed(String reason) implements ClusterEvent {}
 }

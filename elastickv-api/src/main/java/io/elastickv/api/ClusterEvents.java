@@ -3,50 +3,72 @@ package io.elastickv.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Told what happens in the cluster, as the local node sees it. Called on the node's callback executor, one event at a
- * time; an exception is logged and otherwise ignored.
+ * Receives the cluster's events as the local node observes them. The methods are called on the node's callback
+ * executor, one event at a time. An exception from a method is logged and otherwise ignored.
  *
- * @deprecated use {@link ClusterListener}
+ * @deprecated Use {@link ClusterListener} instead.
  */
 @Deprecated
 public interface ClusterEvents {
 
     /**
-     * A shard has another leader, or none.
+     * Called when a shard has a new leader or has lost its leader.
      *
-     * @param shard the shard
+     * @param shard the ID of the shard
      * @param term the Raft term
-     * @param leader the node that leads now; null if none is known
+     * @param leader the name of the node that leads the shard, or null if no leader is known
      */
     default void leaderChanged(int shard, long term, @Nullable String leader) {}
 
-    /** A node became reachable. */
+    /**
+     * Called when a node becomes reachable.
+     *
+     * @param node the name of the node
+     */
     default void nodeJoined(String node) {}
 
-    /** A node is not reachable any more. */
+    /**
+     * Called when a node becomes unreachable.
+     *
+     * @param node the name of the node
+     */
     default void nodeLeft(String node) {}
 
-    /** A shard serves, lacks a leader, or its local replica failed. */
+    /**
+     * Called when a shard starts serving requests or loses its leader, or when its replica on the local node fails.
+     *
+     * @param shard the ID of the shard
+     * @param state the new state
+     */
     default void shardStateChanged(int shard, ShardInfo.State state) {}
 
-    /** Something is being done to the placement: what, and why. Told on every node, from the catalog. */
+    /**
+     * Called on every node when a placement operation, such as a split or a replica move, starts.
+     *
+     * @param operation the operation and its reason
+     */
     default void operationStarted(OperationInfo operation) {}
 
-    /** It has ended; {@link OperationInfo#outcome} says how. */
+    /**
+     * Called on every node when a placement operation ends.
+     *
+     * @param operation the operation, including its {@linkplain OperationInfo#outcome() outcome}
+     */
     default void operationEnded(OperationInfo operation) {}
 
     /**
-     * Something was decided that is no operation of its own: a node joins, drains, stays or is a member no more, or the
-     * replication factor or the automation is another one. Told on every node, from the catalog.
+     * Called on every node when the cluster's members or settings change. This happens when a node joins, starts
+     * draining, has its drain cancelled or is removed, and when the replication factor or the automation level changes.
      *
-     * @param what what, for people, such as "node n4 drains"
+     * @param what a human-readable description of the change
      */
     default void decided(String what) {}
 
     /**
-     * The local node has stopped serving for good, for example because its disk failed. Close it.
+     * Called when the local node has permanently stopped serving requests, for example because its disk failed. The
+     * application should close the node.
      *
-     * @param reason what happened and what to do
+     * @param reason a description of the failure and of the remedy
      */
     default void nodeFailed(String reason) {}
 }

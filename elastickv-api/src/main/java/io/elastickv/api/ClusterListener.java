@@ -1,18 +1,34 @@
 package io.elastickv.api;
 
-/** Told what happens in the cluster, as the local node sees it: see {@link ClusterView#subscribe}. */
+/**
+ * Receives the cluster's events as the local node observes them. Register a listener with
+ * {@link ClusterView#subscribe}.
+ *
+ * <pre>{@code
+ * ClusterListener.Registration registration = node.cluster().subscribe(event -> {
+ *     if (event instanceof ClusterEvent.NodeFailed failed) {
+ *         System.err.println(failed.reason());
+ *     }
+ * });
+ * }</pre>
+ */
 @FunctionalInterface
 public interface ClusterListener {
 
     /**
-     * Called on the node's callback executor, one event at a time and in order; an exception is logged and otherwise
-     * ignored.
+     * Handles an event. This method is called on the node's callback executor, one event at a time and in order. An
+     * exception from this method is logged and otherwise ignored.
+     *
+     * @param event the event
      */
     void onEvent(ClusterEvent event);
 
-    /** A listener's subscription. */
+    /** The subscription of a listener. Close the registration to unsubscribe. */
     interface Registration extends AutoCloseable {
-        /** Ends it; an event that is being delivered may still arrive. Idempotent. */
+        /**
+         * Unsubscribes the listener. An event that is already being delivered may still arrive. Closing a registration
+         * again has no effect.
+         */
         @Override
         void close();
     }

@@ -6,27 +6,43 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The loads of all shards and nodes, about as of one moment.
+ * The load of all nodes and shards at approximately the same time, as returned by {@link ClusterView#loads}.
  *
- * @param asOf that moment, by the clock of the node that collected them
- * @param nodes of the nodes that store data and report, ordered by name. A node that fell silent is missing
- * @param shards of all shards, ordered by their first slot; one of which nothing is known has no load
+ * @param asOf the time at which the figures were collected, according to the clock of the collecting node
+ * @param nodes the load of each data node, ordered by name; nodes that have stopped reporting are omitted
+ * @param shards the load of each shard, ordered by first slot; a shard for which no figures are known has zero load
  */
 public record ClusterLoads(Instant asOf, List<NodeLoadInfo> nodes, List<ShardLoadInfo> shards) {
 
-    /** Copies the lists. */
+    /**
+     * Creates an instance with unmodifiable copies of the lists.
+     *
+     * @param asOf the time at which the figures were collected, according to the clock of the collecting node
+     * @param nodes the load of each data node, ordered by name; nodes that have stopped reporting are omitted
+     * @param shards the load of each shard, ordered by first slot; a shard for which no figures are known has zero load
+     */
     public ClusterLoads {
         Objects.requireNonNull(asOf);
         nodes = List.copyOf(nodes);
         shards = List.copyOf(shards);
     }
 
-    /** The load of a shard, if there is such a shard. */
+    /**
+     * Returns the load of one shard.
+     *
+     * @param id the ID of the shard
+     * @return the load, or an empty optional if there is no such shard
+     */
     public Optional<ShardLoadInfo> shard(int id) {
         return shards.stream().filter(shard -> shard.shard() == id).findFirst();
     }
 
-    /** The load of a node, if it reports. */
+    /**
+     * Returns the load of one node.
+     *
+     * @param name the name of the node
+     * @return the load, or an empty optional if the node is unknown or has stopped reporting
+     */
     public Optional<NodeLoadInfo> node(String name) {
         return nodes.stream().filter(node -> node.node().equals(name)).findFirst();
     }

@@ -5,73 +5,149 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a node knew of its cluster at one time. Immutable.
+ * An immutable description of the cluster as one node saw it, returned by {@link ClusterView#status}.
  *
- * <p>These are interfaces so that later versions can add to them: a record cannot get another component without
- * breaking the programs that construct or deconstruct it.
+ * <p>This type and its nested types are interfaces so that later releases can add methods. Adding a component to a
+ * record would break programs that construct or deconstruct the record.
  */
 public interface ClusterStatus {
 
-    /** See {@link ClusterView#clusterId}. */
+    /**
+     * Returns the ID of the cluster.
+     *
+     * @return the ID, as described in {@link ClusterView#clusterId}
+     */
     String clusterId();
 
-    /** All members and the storage-less nodes that are connected, ordered by name. */
+    /**
+     * Returns all members and all connected storage-less nodes.
+     *
+     * @return the nodes, ordered by name
+     */
     List<Node> nodes();
 
-    /** All shards, ordered by their first slot. */
+    /**
+     * Returns all shards.
+     *
+     * @return the shards, ordered by first slot
+     */
     List<Shard> shards();
 
-    /** See {@link ClusterView#replicationFactor}. */
+    /**
+     * Returns the number of replicas that each shard should have.
+     *
+     * @return the replication factor, as described in {@link ClusterView#replicationFactor}
+     */
     int replicationFactor();
 
-    /** See {@link ClusterView#automation}. */
+    /**
+     * Returns which changes to the placement the cluster makes automatically.
+     *
+     * @return the automation level
+     */
     Automation automation();
 
-    /** A node. */
+    /** Describes a node of the cluster. */
     interface Node {
-        /** Its name. */
+        /**
+         * Returns the name of the node.
+         *
+         * @return the name, which is unique in the cluster
+         */
         String name();
 
-        /** {@code host:port} of its cluster port. */
+        /**
+         * Returns the address at which other nodes reach the node.
+         *
+         * @return the address as {@code host:port}
+         */
         String address();
 
-        /** Whether it stores data. */
+        /**
+         * Returns whether the node is a member, which is a node that stores data.
+         *
+         * @return {@code true} for a member, or {@code false} for a storage-less node
+         */
         boolean member();
 
-        /** Whether it is connected. */
+        /**
+         * Returns whether the node is connected to the local node.
+         *
+         * @return the connection state
+         */
         NodeInfo.State state();
 
-        /** What is meant to become of it. */
+        /**
+         * Returns whether the node is joining, active, draining or storage-less.
+         *
+         * @return the lifecycle stage
+         */
         NodeInfo.Lifecycle lifecycle();
 
-        /** What fails together with it; may be empty. */
+        /**
+         * Returns the node's zone, which is a group of nodes that can fail together, such as a rack.
+         *
+         * @return the name of the zone, or an empty string if the node has no zone
+         */
         String zone();
 
-        /** What it published with {@link ClusterView#setAttribute}. */
+        /**
+         * Returns the attributes that the node has published with {@link ClusterView#setAttribute}.
+         *
+         * @return the attribute values by name
+         */
         Map<String, String> attributes();
     }
 
-    /** A shard. */
+    /** Describes a shard, which is a Raft group that stores the keys of some slots. */
     interface Shard {
-        /** Its number. */
+        /**
+         * Returns the ID of the shard.
+         *
+         * @return the ID
+         */
         int id();
 
-        /** The slots that it owns, ordered. */
+        /**
+         * Returns the slots that the shard owns.
+         *
+         * @return the slot ranges in ascending order
+         */
         List<SlotRange> slots();
 
-        /** Grows with each change of its slots or its replicas. */
+        /**
+         * Returns the shard's epoch, a number that increases whenever the shard's slots or replicas change.
+         *
+         * @return the epoch
+         */
         long epoch();
 
-        /** The nodes that have a replica with a vote. */
+        /**
+         * Returns the nodes that have a voting replica of the shard.
+         *
+         * @return the names of the nodes
+         */
         List<String> replicas();
 
-        /** The node that leads it, as far as known. */
+        /**
+         * Returns the node that leads the shard, as far as the local node knows.
+         *
+         * @return the name of the node, or an empty optional if no leader is known
+         */
         Optional<String> leader();
 
-        /** The Raft term in which the leader was last seen. */
+        /**
+         * Returns the Raft term in which the leader was last seen.
+         *
+         * @return the term
+         */
         long term();
 
-        /** Whether it serves. */
+        /**
+         * Returns whether the shard is serving requests.
+         *
+         * @return the state of the shard
+         */
         ShardInfo.State state();
     }
 }

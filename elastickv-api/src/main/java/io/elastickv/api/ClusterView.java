@@ -6,18 +6,43 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The cluster as one node sees it. Methods that do not say otherwise answer from local knowledge, at once, and may be a
- * moment behind. Thread-safe.
+ * Shows the cluster's nodes, shards and load from the perspective of one node. Obtain a view from
+ * {@link ElastickvNode#cluster()}. Implementations are thread-safe.
+ *
+ * <pre>{@code
+ * for (ClusterStatus.Shard shard : node.cluster().status().shards()) {
+ *     System.out.println("shard " + shard.id() + " is led by " + shard.leader().orElse("no node"));
+ * }
+ * }</pre>
+ *
+ * <p>Methods with a timeout parameter query other nodes and block for at most that timeout. The other methods return
+ * immediately with the local node's information, which may be slightly out of date.
+ *
+ * <p>Some methods refer to the <em>catalog</em>, which is the Raft group that stores the cluster's metadata. The
+ * <em>placement</em> is the assignment of slots to shards, and of replicas and leaders to nodes.
  */
 public interface ClusterView {
 
-    /** The identity of the cluster, given at its formation: 32 hexadecimal digits; empty until then. */
+    /**
+     * Returns the ID that the cluster received when it formed.
+     *
+     * @return 32 hexadecimal digits, or an empty string if the cluster has not formed yet
+     */
     String clusterId();
 
-    /** The name of the node that answers. */
+    /**
+     * Returns the name of the local node.
+     *
+     * @return the name of the node that this view belongs to
+     */
     String localNode();
 
-    /** What this node knows of the cluster now, in types that later versions can add to. */
+    /**
+     * Returns the local node's current information about the cluster's nodes, shards and settings. Later releases may
+     * add information to the returned types.
+     *
+     * @return the status of the cluster
+     */
     default ClusterStatus status() {
         record Known(
                 String clusterId,
@@ -29,20 +54,37 @@ public interface ClusterView {
         return new Known(clusterId(), List.copyOf(nodes()), List.copyOf(shards()), replicationFactor(), automation());
     }
 
-    /** All members and the storage-less nodes connected now, ordered by name. */
+    /**
+     * Returns all members and all currently connected storage-less nodes.
+     *
+     * @return the nodes, ordered by name
+     */
     List<NodeInfo> nodes();
 
-    /** All shards, ordered by their first slot; empty until the cluster has formed. */
+    /**
+     * Returns all shards.
+     *
+     * @return the shards ordered by first slot, or an empty list if the cluster has not formed yet
+     */
     List<ShardInfo> shards();
 
     /**
-     * The shard that owns {@code slot}.
+     * Returns the shard that owns a slot.
      *
+     * @param slot the slot, from 0 to 16383
+     * @return the shard
+     * @throws InvalidRequestException if the slot is out of range
      * @throws UnavailableException if the cluster has not formed yet
      */
     ShardInfo shardOfSlot(int slot);
 
-    /** Where {@code key} lives: slot, shard, leader, epoch. */
+    /**
+     * Returns the slot, shard and leader that are responsible for a key.
+     *
+     * @param key the key, which does not have to exist
+     * @return the location of the key
+     * @throws UnavailableException if the cluster has not formed yet
+     */
     default KeyLocation explain(Bytes key) {
         int slot = KeySlot.of(key);
         ShardInfo shard = shardOfSlot(slot);
@@ -50,8 +92,12 @@ public interface ClusterView {
     }
 
     /**
-     * How far each replica of a shard is, asked of the shard's leader; blocks for at most {@code timeout}.
+     * Queries the leader of a shard for the replication progress of each replica.
      *
+     * @param shardId the ID of the shard
+     * @param timeout the maximum time to wait
+     * @return the progress of each replica
+     * @throws InvalidRequestException if the shard does not exist
      * @throws UnavailableException if the leader does not answer in time
      */
     default List<ReplicaInfo> replicas(int shardId, Duration timeout) {
@@ -59,79 +105,112 @@ public interface ClusterView {
     }
 
     /**
-     * Whether {@code node} has all that it is to have, and whether it may stop now, each with what speaks against it.
-     * Asked of the leaders of all shards; blocks for at most {@code timeout}, and seldom for longer than a heartbeat.
-     * What cannot be found out in that time speaks against both.
+     * Checks whether a node has caught up with its shards and whether the node can be stopped safely. This method
+     * queries the leaders of all shards, which rarely takes longer than one heartbeat interval. If the state of a shard
+     * cannot be determined within the timeout, that shard counts against both checks.
      *
-     * <p>To restart nodes one by one, stop a node when {@link Readiness#mayStop}, and go on to the next one when it is
-     * back and {@link Readiness#isReady}: nothing is lost then, even if each comes back with an empty directory.
+     * <p>For a rolling restart, stop a node when {@link Readiness#mayStop} is true. Move on to the next node when the
+     * restarted node's {@link Readiness#isReady} is true. This procedure loses no data, even if every node restarts
+     * with an empty data directory.
      *
-     * @throws InvalidRequestException if {@code node} is not known
+     * @param node the name of the node to check
+     * @param timeout the maximum time to wait
+     * @return the results of both checks, with the reasons for a negative result
+     * @throws InvalidRequestException if the node is unknown
+     * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default Readiness readiness(String node, Duration timeout) {
         throw new UnsupportedOperationException("readiness");
     }
 
     /**
-     * The shards that can elect no leader any more, because a majority of their replicas is lost, and what is left of
-     * each. Changes nothing: it is the dry run of {@link ClusterAdmin#goOnWithout}. Blocks for at most {@code timeout}.
+     * Finds the shards that cannot elect a leader because a majority of their replicas is permanently lost. This method
+     * changes nothing and is the dry run of {@link ClusterAdmin#goOnWithout}.
      *
-     * @param lostNodes the nodes whose data will never come back. Those that have come back with empty directories need
-     *     not be named
-     * @throws InvalidRequestException if one of them is no member, or is connected with its data
-     * @throws UnavailableException if a member that is not named does not answer in time: it may have what seems to be
-     *     lost
+     * @param lostNodes the names of the nodes whose data is permanently lost; nodes that have already restarted with an
+     *     empty directory may be omitted
+     * @param timeout the maximum time to wait
+     * @return the affected shards, each with its most up-to-date surviving replica
+     * @throws InvalidRequestException if a named node is not a member, or is connected and still has its data
+     * @throws UnavailableException if a member that is not named does not answer in time, because that member may still
+     *     have the data
+     * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default List<LostMajority> lostMajorities(Set<String> lostNodes, Duration timeout) {
         throw new UnsupportedOperationException("lostMajorities");
     }
 
     /**
-     * What nodes and shards have to do, asked of the leader of the catalog, to which all nodes report each second;
-     * blocks for at most {@code timeout}.
+     * Returns the load of all nodes and shards. This method queries the leader of the catalog, to which every node
+     * reports its load once per second.
      *
-     * @throws UnavailableException if it does not answer in time
+     * @param timeout the maximum time to wait
+     * @return the load figures
+     * @throws UnavailableException if the leader of the catalog does not answer in time
      */
     ClusterLoads loads(Duration timeout);
 
     /**
-     * The operations per second of each slot, reads and writes, as means over about three seconds; asked like
-     * {@link #loads}.
+     * Returns the number of reads and writes per second for each slot, averaged over about three seconds. This method
+     * queries the leader of the catalog.
      *
-     * @return one figure per slot, {@link KeySlot#COUNT} in all; the array is the caller's
-     * @throws UnavailableException if there is no answer in time
+     * @param timeout the maximum time to wait
+     * @return an array of length {@link KeySlot#COUNT} that is indexed by slot and that the caller may modify
+     * @throws UnavailableException if the leader of the catalog does not answer in time
      */
     double[] slotLoads(Duration timeout);
 
     /**
-     * The operations that are running and the newest ones that have ended, up to 200; in the order of their numbers.
+     * Returns the placement operations that are in progress, and up to 200 of the most recently ended operations.
+     *
+     * @return the operations, ordered by ID
      */
     List<OperationInfo> operations();
 
     /**
-     * What would be done to the placement now, and why; changes nothing. Asked of the leader of the catalog; blocks for
-     * at most {@code timeout}.
+     * Returns the placement operations that the cluster would start at this time, with their reasons. This method
+     * queries the leader of the catalog and changes nothing.
      *
-     * @throws UnavailableException if it does not answer in time
+     * @param timeout the maximum time to wait
+     * @return the plan
+     * @throws UnavailableException if the leader of the catalog does not answer in time
      */
     PlanInfo plan(Duration timeout);
 
-    /** How much is done to the placement without being asked. */
+    /**
+     * Returns which changes to the placement the cluster makes automatically.
+     *
+     * @return the automation level
+     */
     Automation automation();
 
     /**
-     * How many replicas each shard should have; it has fewer while there are fewer nodes. 0 until the cluster has
-     * formed.
+     * Returns the number of replicas that each shard should have. Shards have fewer replicas while the cluster has
+     * fewer data nodes than this number.
+     *
+     * @return the replication factor, or 0 if the cluster has not formed yet
      */
     int replicationFactor();
 
     /**
-     * Attaches a named text to this node that all nodes see in {@link NodeInfo#attributes()} within about a second,
-     * such as the address of an adapter. It is gone with the process. Name and value have at most 256 characters.
+     * Publishes an attribute of the local node, such as the address of a protocol adapter. The attribute appears in
+     * {@link NodeInfo#attributes()} on all nodes within about a second. Attributes are not stored and disappear when
+     * the node's process ends.
+     *
+     * @param name the name of the attribute, at most 256 characters
+     * @param value the value of the attribute, at most 256 characters
+     * @throws InvalidRequestException if the name or the value is too long, or the node would have more than 64
+     *     attributes
      */
     void setAttribute(String name, String value);
 
-    /** The attribute of a node, if the node is connected and has it. */
+    /**
+     * Returns an attribute that a node has published with {@link #setAttribute}.
+     *
+     * @param node the name of the node
+     * @param name the name of the attribute
+     * @return the value, or an empty optional if the node is not connected or does not have the attribute
+     */
     default Optional<String> attribute(String node, String name) {
         for (NodeInfo info : nodes()) {
             if (info.name().equals(node)) {
@@ -142,70 +221,194 @@ public interface ClusterView {
     }
 
     /**
-     * Tells {@code listener} what happens from now on, until the result is closed. If the node has failed already, it
-     * is told so.
+     * Subscribes a listener to future cluster events. If the local node has already failed, the listener also receives
+     * a {@link ClusterEvent.NodeFailed} event.
      *
-     * @throws UnsupportedOperationException by a view that was written before there was this method
+     * @param listener the listener
+     * @return the registration, which the caller closes to unsubscribe
+     * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default ClusterListener.Registration subscribe(ClusterListener listener) {
         throw new UnsupportedOperationException("subscribe");
     }
 
-    /** @deprecated use {@link ClusterAdmin#transferLeadership} */
+    /**
+     * Transfers the leadership of a shard to the replica on the given node.
+     *
+     * @param shardId the ID of the shard
+     * @param node the name of the node that should lead the shard
+     * @param timeout the maximum time to wait
+     * @throws UnavailableException if the transfer did not complete in time; the previous leader continues to lead
+     * @throws InvalidRequestException if the shard does not exist or has no voting replica on the node
+     * @deprecated Use {@link ClusterAdmin#transferLeadership} instead.
+     */
     @Deprecated
     void transferLeadership(int shardId, String node, Duration timeout);
 
-    /** @deprecated use {@link ClusterAdmin#addReplica} */
+    /**
+     * Adds a replica of a shard on the given node.
+     *
+     * @param shardId the ID of the shard
+     * @param node the name of the node that should store the new replica
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the shard does not exist, the node is not a member that stores data, or the
+     *     node already has a replica of the shard
+     * @throws UnavailableException if the change did not complete in time; the message states what is missing
+     * @deprecated Use {@link ClusterAdmin#addReplica} instead.
+     */
     @Deprecated
     void addReplica(int shardId, String node, Duration timeout);
 
-    /** @deprecated use {@link ClusterAdmin#removeReplica} */
+    /**
+     * Removes a shard's replica from the given node.
+     *
+     * @param shardId the ID of the shard
+     * @param node the name of the node whose replica should be removed
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the shard does not exist, the node has no replica of the shard, or that
+     *     replica is the shard's only replica
+     * @throws UnavailableException if the change did not complete in time, for example because a majority of the
+     *     remaining replicas would not be reachable; the message states the reason
+     * @deprecated Use {@link ClusterAdmin#removeReplica} instead.
+     */
     @Deprecated
     void removeReplica(int shardId, String node, Duration timeout);
 
-    /** @deprecated use {@link ClusterAdmin#setAutomation} */
+    /**
+     * Sets which changes to the placement the cluster makes automatically.
+     *
+     * @param automation the new automation level
+     * @param timeout the maximum time to wait
+     * @throws UnavailableException if the setting did not take effect in time; the setting may still take effect
+     * @deprecated Use {@link ClusterAdmin#setAutomation} instead.
+     */
     @Deprecated
     void setAutomation(Automation automation, Duration timeout);
 
-    /** @deprecated use {@link ClusterAdmin#setReplicationFactor} */
+    /**
+     * Sets the number of replicas that each shard should have.
+     *
+     * @param replicas the number of replicas per shard, from 1 to 7
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if {@code replicas} is out of range
+     * @throws UnavailableException if the setting did not take effect in time; the setting may still take effect
+     * @deprecated Use {@link ClusterAdmin#setReplicationFactor} instead.
+     */
     @Deprecated
     void setReplicationFactor(int replicas, Duration timeout);
 
-    /** @deprecated use {@link ClusterAdmin#drainNode} */
+    /**
+     * Moves all leaderships and then all replicas off a node, and waits until the node has none left.
+     *
+     * @param node the name of the node to drain
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the node is not a member that stores data, there are too few other nodes to
+     *     take its replicas, or the automation level is {@link Automation#OFF}
+     * @throws UnavailableException if the node was not drained in time; the message states what remains on the node
+     * @deprecated Use {@link ClusterAdmin#drainNode} instead.
+     */
     @Deprecated
     void drainNode(String node, Duration timeout);
 
-    /** @deprecated use {@link ClusterAdmin#cancelDrain} */
+    /**
+     * Cancels the drain of a node, so that the node stays in the cluster.
+     *
+     * @param node the name of the node
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the node is not a member that stores data, for example because the drain has
+     *     already completed
+     * @throws UnavailableException if the cancellation did not take effect in time
+     * @deprecated Use {@link ClusterAdmin#cancelDrain} instead.
+     */
     @Deprecated
     void cancelDrain(String node, Duration timeout);
 
-    /** @deprecated use {@link ClusterAdmin#splitShard} */
+    /**
+     * Splits a shard in two.
+     *
+     * @param shardId the ID of the shard to split
+     * @param firstSlot the first slot of the new shard
+     * @param timeout the maximum time to wait
+     * @return the ID of the new shard
+     * @throws InvalidRequestException if the shard does not exist, does not own {@code firstSlot}, or has
+     *     {@code firstSlot} as its lowest slot
+     * @throws UnavailableException if the split did not complete in time
+     * @deprecated Use {@link ClusterAdmin#splitShard} instead.
+     */
     @Deprecated
     int splitShard(int shardId, int firstSlot, Duration timeout);
 
-    /** @deprecated use {@link ClusterAdmin#mergeShards} */
+    /**
+     * Merges a shard with the shard that owns the slots directly after its own.
+     *
+     * @param leftShardId the ID of the shard with the lower slots
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the shard does not exist, or no shard follows it
+     * @throws UnavailableException if the merge did not complete in time
+     * @deprecated Use {@link ClusterAdmin#mergeShards} instead.
+     */
     @Deprecated
     void mergeShards(int leftShardId, Duration timeout);
 
-    /** @deprecated use {@link ClusterAdmin#moveReplica} */
+    /**
+     * Moves a shard's replica from one node to another.
+     *
+     * @param shardId the ID of the shard
+     * @param from the name of the node that has the replica
+     * @param to the name of the node that should receive the replica
+     * @param timeout the maximum time to wait
+     * @throws InvalidRequestException if the shard does not exist, {@code from} has no replica of the shard, {@code to}
+     *     already has a replica of the shard, or {@code to} is not a member that stores data
+     * @throws UnavailableException if the move did not complete in time; the message states what is missing
+     * @deprecated Use {@link ClusterAdmin#moveReplica} instead.
+     */
     @Deprecated
     void moveReplica(int shardId, String from, String to, Duration timeout);
 
-    /** @deprecated use {@link ClusterAdmin#goOnWithout} */
+    /**
+     * Forces shards that have permanently lost a majority of their replicas to resume service.
+     *
+     * @param lostNodes the names of the nodes whose data is permanently lost; nodes that have already restarted with an
+     *     empty directory may be omitted
+     * @param timeout the maximum time to wait
+     * @return the affected shards and the data that each may have lost
+     * @throws InvalidRequestException if a named node is not a member, or is connected and still has its data
+     * @throws UnavailableException if a member that is not named did not answer in time, or the shards did not elect
+     *     leaders in time
+     * @deprecated Use {@link ClusterAdmin#goOnWithout} instead.
+     */
     @Deprecated
     default List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
         throw new UnsupportedOperationException("goOnWithout");
     }
 
-    /** @deprecated use {@link #replicas} */
+    /**
+     * Queries the leader of a shard for the replication progress of each replica.
+     *
+     * @param shardId the ID of the shard
+     * @param timeout the maximum time to wait
+     * @return the progress of each replica
+     * @throws UnavailableException if the leader does not answer in time
+     * @deprecated Use {@link #replicas} instead.
+     */
     @Deprecated
     List<ReplicaInfo> replication(int shardId, Duration timeout);
 
-    /** @deprecated use {@link #subscribe} */
+    /**
+     * Subscribes a listener to cluster events.
+     *
+     * @param listener the listener to add
+     * @deprecated Use {@link #subscribe} instead.
+     */
     @Deprecated
     void addListener(ClusterEvents listener);
 
-    /** @deprecated use {@link #subscribe} */
+    /**
+     * Unsubscribes a listener that was added with {@link #addListener}.
+     *
+     * @param listener the listener to remove
+     * @deprecated Use {@link #subscribe} and close the returned registration instead.
+     */
     @Deprecated
     void removeListener(ClusterEvents listener);
 }

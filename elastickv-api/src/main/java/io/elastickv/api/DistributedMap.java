@@ -75,6 +75,7 @@ public interface DistributedMap<K, V> {
      *
      * @param entries the maximum number of entries
      * @return a view with the given limit
+     * @throws IllegalArgumentException if {@code entries} is not positive
      */
     DistributedMap<K, V> withMaxSize(long entries);
 
@@ -306,6 +307,7 @@ public interface DistributedMap<K, V> {
      *
      * @param maxEntries the maximum number of entries to keep
      * @return the near cache, which the caller must close
+     * @throws IllegalArgumentException if {@code maxEntries} is not positive
      */
     NearCache<K, V> cached(int maxEntries);
 

@@ -1,9 +1,9 @@
 package io.elastickv.api;
 
-/** What an import does with keys that the cluster has already. */
+/** Specifies how {@link Backups#importFrom} treats keys that already exist in the cluster. */
 public enum ImportMode {
-    /** It refuses to begin if there are any. */
+    /** Rejects the import if the cluster contains any key. */
     INTO_EMPTY,
-    /** It replaces those that the backup has, and leaves the others alone. */
+    /** Overwrites the keys that are in the backup and leaves all other keys unchanged. */
     OVER_EXISTING
 }

@@ -1,11 +1,11 @@
 package io.elastickv.api;
 
 /**
- * What an import did.
+ * The result of {@link Backups#importFrom}.
  *
- * @param backup what was imported
- * @param restored how many keys were written
- * @param expired how many keys were left out because they have expired since; with {@link ImportMode#OVER_EXISTING}
- *     they were deleted
+ * @param backup a description of the imported backup
+ * @param restored the number of keys that were written
+ * @param expired the number of keys that were not restored because they have expired since the backup. With
+ *     {@link ImportMode#OVER_EXISTING}, these keys were deleted from the cluster.
  */
 public record ImportResult(BackupInfo backup, long restored, long expired) {}

@@ -5,32 +5,50 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A shard that can elect no leader any more, because a majority of its replicas is lost, and what is left of it; see
- * {@link ClusterView#lostMajorities}.
+ * Describes a shard that cannot elect a leader because a majority of its replicas is permanently lost.
  *
- * @param shard what it is called: {@code shard 3}, or {@code the catalog}, which knows where everything is
- * @param lostNodes the nodes that have lost their replicas of it, or the end of them with the memory of their machines
- * @param survivor the node with the most complete replica that is left, from which it could go on; empty if none is
- *     left
- * @param lastEntry the last entry in that replica's log
- * @param completeUntil what was acknowledged before is there, by the clock of who led the shard then; what came later
- *     may be lost
+ * @param shard a label for the shard, such as {@code shard 3}; the label {@code the catalog} stands for the Raft group
+ *     that stores the cluster's metadata
+ * @param lostNodes the nodes that lost their replica of the shard, or that lost the replica's most recent writes in a
+ *     machine crash
+ * @param survivor the node with the most up-to-date surviving replica, from which the shard could continue; empty if no
+ *     replica survives
+ * @param lastEntry the index of the last entry in the surviving replica's log
+ * @param completeUntil the time up to which the surviving replica has all acknowledged writes, according to the clock
+ *     of the shard's leader at that time; later writes may be lost
+ * @see ClusterView#lostMajorities
  */
 public record LostMajority(
         String shard, List<String> lostNodes, Optional<String> survivor, long lastEntry, Instant completeUntil) {
 
-    /** Copies the list. */
+    /**
+     * Creates an instance with an unmodifiable copy of the list.
+     *
+     * @param shard a label for the shard, such as {@code shard 3}; the label {@code the catalog} stands for the Raft
+     *     group that stores the cluster's metadata
+     * @param lostNodes the nodes that lost their replica of the shard, or that lost the replica's most recent writes in
+     *     a machine crash
+     * @param survivor the node with the most up-to-date surviving replica, from which the shard could continue; empty
+     *     if no replica survives
+     * @param lastEntry the index of the last entry in the surviving replica's log
+     * @param completeUntil the time up to which the surviving replica has all acknowledged writes, according to the
+     *     clock of the shard's leader at that time; later writes may be lost
+     */
     public LostMajority {
         lostNodes = List.copyOf(lostNodes);
     }
 
-    /** What going on costs, in a sentence. */
+    /**
+     * Describes the data that may be lost if the shard continues from the surviving replica.
+     *
+     * @return a human-readable description
+     */
     public String loss() {
         return survivor.isEmpty()
-                ? shard + ": nothing is left of it, its replicas on " + lostNodes
-                        + " were all there were. Restore a backup"
-                : shard + ": goes on from entry " + lastEntry + " of node " + survivor.get()
-                        + ". Everything acknowledged before " + completeUntil + " is there; what nodes " + lostNodes
-                        + " acknowledged later may be lost, and nobody can tell what that was";
+                ? shard + ": no replica survives, because its only replicas were on " + lostNodes + ". Restore a backup"
+                : shard + ": continues from log entry " + lastEntry + " of node " + survivor.get()
+                        + ". All writes acknowledged before " + completeUntil + " are preserved. Writes that nodes "
+                        + lostNodes
+                        + " acknowledged later may be lost, and the lost writes cannot be identified";
     }
 }

@@ -3,15 +3,18 @@ package io.elastickv.api;
 import java.util.Map;
 
 /**
- * A node of the cluster.
+ * Describes a node of the cluster.
  *
- * @param name its name
- * @param address {@code host:port} of its cluster port
- * @param member whether it stores data; a storage-less node only routes
- * @param state whether it is connected, as seen from here
- * @param attributes what it published with {@link ClusterView#setAttribute}; unmodifiable
- * @param zone what fails together with it, such as a rack or a data centre; empty if none was given
- * @param lifecycle what is meant to become of it; {@link Lifecycle#STORAGELESS} if it stores nothing
+ * @param name the name of the node
+ * @param address the address at which other nodes reach the node, as {@code host:port}
+ * @param member whether the node stores data; a storage-less node only routes operations
+ * @param state whether the node is connected to the local node
+ * @param attributes an unmodifiable map of the attributes that the node has published with
+ *     {@link ClusterView#setAttribute}
+ * @param zone the node's group of nodes that can fail together, such as a rack or a data center; empty if no zone is
+ *     configured
+ * @param lifecycle whether the node is joining, active or draining; {@link Lifecycle#STORAGELESS} if the node stores no
+ *     data
  */
 public record NodeInfo(
         String name,
@@ -23,28 +26,40 @@ public record NodeInfo(
         Lifecycle lifecycle)
         implements ClusterStatus.Node {
 
-    /** A node without a zone, active if it stores data. */
+    /**
+     * Creates the description of a node without a zone. The lifecycle stage is {@link Lifecycle#ACTIVE} for a member
+     * and {@link Lifecycle#STORAGELESS} otherwise.
+     *
+     * @param name the name of the node
+     * @param address the address at which other nodes reach the node, as {@code host:port}
+     * @param member whether the node stores data
+     * @param state whether the node is connected to the local node
+     * @param attributes the attributes that the node has published
+     */
     public NodeInfo(String name, String address, boolean member, State state, Map<String, String> attributes) {
         this(name, address, member, state, attributes, "", member ? Lifecycle.ACTIVE : Lifecycle.STORAGELESS);
     }
 
-    /** Whether a node is connected. */
+    /** The state of the connection between the local node and a node. */
     public enum State {
-        /** Heard from recently. */
+        /** The local node has recently received messages from the node. */
         UP,
-        /** Not heard from. */
+        /** The local node has not recently received messages from the node. */
         DOWN
     }
 
-    /** What is meant to become of a node. */
+    /** The stages of a node's membership in the cluster. */
     public enum Lifecycle {
-        /** It is known, and not ready for replicas yet. */
+        /** The node has been admitted but is not yet ready to receive replicas. */
         JOINING,
-        /** It has replicas, or gets some. */
+        /** The node stores replicas or is ready to receive replicas. */
         ACTIVE,
-        /** It gives its replicas away, to leave. */
+        /** The node's replicas are being moved to other nodes, so that the node can leave the cluster. */
         DRAINING,
-        /** It stores no data, or has been drained and may leave. */
+        /**
+         * The node stores no data. Either the node was started as storage-less, or it has been drained and may be
+         * stopped.
+         */
         STORAGELESS
     }
 }

@@ -3,18 +3,18 @@ package io.elastickv.api;
 import java.util.Objects;
 
 /**
- * What a node that stores data has to do. Rates are exponentially weighted means over about three seconds.
+ * The load of a node that stores data. Rates are exponentially weighted averages over about three seconds.
  *
- * @param node its name
- * @param readsPerSecond reads that its replicas served
- * @param writesPerSecond writes that it took as a leader
- * @param bytesPerSecond bytes of keys and values that it read, or wrote as a leader
- * @param load what the planner weighs, in terms of the mean of all active nodes: 1.3 is 30 % above it; 0 if nothing has
- *     any load
- * @param leaders how many shards it leads
- * @param replicas how many replicas it has
- * @param storedBytes about how much data these have
- * @param freeBytes how much its disk has room for; {@link Long#MAX_VALUE} if unknown
+ * @param node the name of the node
+ * @param readsPerSecond the rate of reads that the node's replicas served
+ * @param writesPerSecond the rate of writes that the node accepted as a leader
+ * @param bytesPerSecond the rate of key and value bytes that the node read, or wrote as a leader
+ * @param load the node's overall load as used for balancing, relative to the average of all active nodes. For example,
+ *     1.3 is 30 % above the average. The value is 0 if the cluster has no load.
+ * @param leaders the number of shards that the node leads
+ * @param replicas the number of replicas on the node
+ * @param storedBytes the approximate total size of those replicas in bytes
+ * @param freeBytes the free space on the node's disk in bytes, or {@link Long#MAX_VALUE} if unknown
  */
 public record NodeLoadInfo(
         String node,
@@ -27,12 +27,30 @@ public record NodeLoadInfo(
         long storedBytes,
         long freeBytes) {
 
-    /** Checks that nothing is missing. */
+    /**
+     * Creates an instance.
+     *
+     * @param node the name of the node
+     * @param readsPerSecond the rate of reads that the node's replicas served
+     * @param writesPerSecond the rate of writes that the node accepted as a leader
+     * @param bytesPerSecond the rate of key and value bytes that the node read, or wrote as a leader
+     * @param load the node's overall load as used for balancing, relative to the average of all active nodes. For
+     *     example, 1.3 is 30 % above the average. The value is 0 if the cluster has no load.
+     * @param leaders the number of shards that the node leads
+     * @param replicas the number of replicas on the node
+     * @param storedBytes the approximate total size of those replicas in bytes
+     * @param freeBytes the free space on the node's disk in bytes, or {@link Long#MAX_VALUE} if unknown
+     * @throws NullPointerException if {@code node} is null
+     */
     public NodeLoadInfo {
         Objects.requireNonNull(node);
     }
 
-    /** Reads and writes per second. */
+    /**
+     * Returns the combined rate of reads and writes.
+     *
+     * @return the number of operations per second
+     */
     public double opsPerSecond() {
         return readsPerSecond + writesPerSecond;
     }

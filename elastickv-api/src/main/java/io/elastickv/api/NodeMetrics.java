@@ -1,22 +1,27 @@
 package io.elastickv.api;
 
 /**
- * What a node has done with its disk since it was started, and what it does now. All numbers but
- * {@code checkpointsRunning} only grow; they are read one after the other, so they may differ by what happens
- * meanwhile. All are zero on a storage-less node.
+ * Counts a node's log, checkpoint and snapshot activity since the node started. A <em>checkpoint</em> is a replica's
+ * state on disk, and a <em>snapshot</em> is a checkpoint that is sent to another node.
  *
- * @param logSyncs how often a file of the write-ahead log was synced
- * @param logCommits how many group commits were written to it, each one write and one sync
- * @param logRecords how many records they had; per commit it tells how well writes share syncs
- * @param logBytes how many bytes they had
- * @param checkpointsWritten checkpoints of shards that were completed
- * @param checkpointBytes the sizes of these; parts that had not changed and were used again count too
- * @param checkpointsFailed checkpoints that could not be written; the log keeps what they would have replaced
- * @param checkpointsRunning checkpoints being written now
- * @param snapshotsInstalled states of shards that were fetched from other nodes and installed
- * @param snapshotBytesInstalled the sizes of these
- * @param snapshotsServed states of shards that other nodes began to fetch from here
- * @param snapshotBytesServed how many bytes were sent for them
+ * <p>All values except {@code checkpointsRunning} only increase. The values are read one after another, so they may be
+ * slightly inconsistent with each other. On a storage-less node, all values are zero.
+ *
+ * @param logSyncs the number of times that a file of the write-ahead log was synced to disk
+ * @param logCommits the number of group commits to the log, each of which is one write and one sync
+ * @param logRecords the number of records in those commits; the number of records per commit shows how well writes
+ *     share syncs
+ * @param logBytes the number of bytes in those commits
+ * @param checkpointsWritten the number of completed checkpoints
+ * @param checkpointBytes the total size of those checkpoints, including unchanged parts that were reused
+ * @param checkpointsFailed the number of checkpoints that could not be written; the log retains the entries that those
+ *     checkpoints would have replaced
+ * @param checkpointsRunning the number of checkpoints that are currently being written
+ * @param snapshotsInstalled the number of snapshots that were fetched from other nodes and installed
+ * @param snapshotBytesInstalled the total size of the installed snapshots
+ * @param snapshotsServed the number of snapshots that other nodes started to fetch from this node
+ * @param snapshotBytesServed the number of snapshot bytes that were sent to other nodes
+ * @see ElastickvNode#metrics()
  */
 public record NodeMetrics(
         long logSyncs,
@@ -32,6 +37,6 @@ public record NodeMetrics(
         long snapshotsServed,
         long snapshotBytesServed) {
 
-    /** Of a node that has done nothing. */
+    /** The metrics in which every value is zero. */
     public static final NodeMetrics NONE = new NodeMetrics(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 }

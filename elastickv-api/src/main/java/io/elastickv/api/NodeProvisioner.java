@@ -1,30 +1,34 @@
 package io.elastickv.api;
 
 /**
- * Starts and stops nodes for a cluster that says when it needs more or fewer; the application implements it. Given
- * together with a {@link ScalingPolicy} to the nodes of the cluster. Of all nodes it was given to, one at a time calls
- * it: the one that leads the catalog. Called on that node's callback executor, one call at a time; should only set
- * things going and return. What it throws is logged, and the call comes again later.
+ * Starts and stops nodes when the cluster needs more or fewer nodes. The application implements this interface and
+ * passes the implementation, together with a {@link ScalingPolicy}, to the {@code scaling} method of the node builder.
  *
- * <p>After a failover a call may come again. {@code addNodes} tells how many are missing at that moment, nodes that are
- * joining not counted, and not again before {@link ScalingPolicy#cooldown()} is over, so there should not be more nodes
- * on their way when that is over; stopping a node twice does nothing.
+ * <p>Only one node at a time calls its provisioner: the leader of the catalog, which is the Raft group that stores the
+ * cluster's metadata. The methods are called one at a time on that node's callback executor. Each method should start
+ * the work and return without waiting for the work to finish. If a method throws an exception, the exception is logged
+ * and the call is repeated later.
+ *
+ * <p>A call may also be repeated after a failover, so {@link #nodeReleased} must be idempotent. {@link #addNodes}
+ * receives the number of nodes that are missing at that time, not counting nodes that are already joining. The request
+ * is not repeated until {@link ScalingPolicy#cooldown()} has elapsed. Choose a cooldown in which the requested nodes
+ * can start and join, or else the cluster requests those nodes again.
  */
 public interface NodeProvisioner {
 
     /**
-     * Nodes are to be started, that join the cluster.
+     * Starts new nodes that join the cluster.
      *
-     * @param count how many, at least 1
-     * @param reason why, in words and figures
+     * @param count the number of nodes to start, at least 1
+     * @param reason a human-readable explanation, including the measurements that led to the request
      */
     void addNodes(int count, String reason);
 
     /**
-     * A node was drained: it has no data and no leadership any more and is no member. It is to be closed, and its
-     * machine and data directory may go.
+     * Called when a node has been drained. The node has no replicas or leaderships and has been removed from the
+     * cluster. The application should close the node, and may then delete its data directory and release its machine.
      *
-     * @param node its name
+     * @param node the name of the node
      */
     void nodeReleased(String node);
 }

@@ -7,21 +7,24 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Something that is or was done to the placement. Operations are persisted: one that has begun is brought to its end,
- * or undone, whichever nodes fail meanwhile.
+ * Describes a running or ended placement operation, such as a shard split or a replica move. Operations are stored in
+ * the catalog, which is the Raft group that holds the cluster's metadata. An operation that has started is therefore
+ * completed or rolled back even if nodes fail in the meantime.
  *
- * @param id its number; later operations have larger ones
- * @param kind what is done
- * @param shard the shard it concerns; empty if it concerns a whole node, or the catalog. Of a merge the left one
- * @param slots the slots that change hands: those of the new shard of a split, that of a relieved key. Empty for the
- *     other kinds
- * @param what what exactly, for people, such as "replica of shard 12 from n1 to n4"
- * @param reason why, in words and figures
- * @param by the rule that asked for it, such as "SPLIT", or "operator"
- * @param note how far it is, or why it failed; may be empty
- * @param started when it began, by the clock of the node that began it
- * @param ended when it ended; empty while it is running
- * @param outcome how it ended
+ * @param id the ID of the operation; later operations have higher IDs
+ * @param kind the kind of operation
+ * @param shard the ID of the affected shard, which for a merge is the shard with the lower slots; empty if the
+ *     operation affects a whole node or the catalog
+ * @param slots the slots of the new shard for a split, or the slot of the key for hot-key relief; empty for other kinds
+ * @param what a human-readable description of the change
+ * @param reason a human-readable explanation, including the measurements that led to the operation
+ * @param by the planner rule that requested the operation, such as {@code SPLIT}, or {@code operator} for an explicit
+ *     request
+ * @param note the operation's progress or the reason for its failure; may be empty
+ * @param started the start time, according to the clock of the node that started the operation
+ * @param ended the end time, or empty if the operation is still running
+ * @param outcome how the operation ended, or {@link Outcome#RUNNING}
+ * @see ClusterView#operations()
  */
 public record OperationInfo(
         long id,
@@ -36,61 +39,88 @@ public record OperationInfo(
         Optional<Instant> ended,
         Outcome outcome) {
 
-    /** What is done. */
+    /** The kinds of placement operations. */
     public enum Kind {
-        /** A replica is added: it gets the data and then votes. */
+        /** Adds a replica, which copies the shard's data and then becomes a voter. */
         ADD_REPLICA,
-        /** A replica is removed. */
+        /** Removes a replica. */
         REMOVE_REPLICA,
-        /** A replica moves from one node to another. */
+        /** Moves a replica from one node to another. */
         MOVE_REPLICA,
-        /** The replica of a node that is not coming back is replaced by one on another node. */
+        /** Replaces the replica of a node that is not expected to return with a new replica on another node. */
         REPLACE_REPLICA,
-        /** The leadership of a shard is handed over. */
+        /** Transfers the leadership of a shard to another replica. */
         TRANSFER_LEADER,
-        /** A new shard is made of some of the slots of another. */
+        /** Creates a new shard from some of the slots of an existing shard. */
         SPLIT_SHARD,
-        /** Two shards with adjacent slots become one. */
+        /** Combines two shards with adjacent slots into one shard. */
         MERGE_SHARDS,
-        /** A hot key's reads are spread over the replicas and its writes are limited. */
+        /** Starts hot-key relief, which spreads a key's reads across the replicas and limits the rate of its writes. */
         RELIEVE_KEY,
-        /** That ends. */
+        /** Ends hot-key relief for a key. */
         END_RELIEF,
-        /** A drained node is told that it may leave. */
+        /** Releases a drained node, so that the node can leave the cluster. */
         RELEASE_NODE
     }
 
-    /** How an operation ended. */
+    /** The possible outcomes of a placement operation. */
     public enum Outcome {
-        /** It has not ended. */
+        /** The operation is still in progress. */
         RUNNING,
-        /** It did what it was to do. */
+        /** The operation completed successfully. */
         DONE,
-        /** It was given up, and what it had done was taken back. */
+        /** The operation was aborted, and its changes were rolled back. */
         UNDONE,
-        /** It was given up; what is left of it will be cleared away by others. {@link OperationInfo#note} says why. */
+        /**
+         * The operation was aborted without a rollback. The cluster cleans up any partial changes later.
+         * {@link OperationInfo#note} contains the reason.
+         */
         FAILED
     }
 
     /**
-     * Checks that it has an end exactly if it is not running.
+     * Creates an instance.
      *
-     * @throws IllegalArgumentException if not
+     * @param id the ID of the operation; later operations have higher IDs
+     * @param kind the kind of operation
+     * @param shard the ID of the affected shard, which for a merge is the shard with the lower slots; empty if the
+     *     operation affects a whole node or the catalog
+     * @param slots the slots of the new shard for a split, or the slot of the key for hot-key relief; empty for other
+     *     kinds
+     * @param what a human-readable description of the change
+     * @param reason a human-readable explanation, including the measurements that led to the operation
+     * @param by the planner rule that requested the operation, such as {@code SPLIT}, or {@code operator} for an
+     *     explicit request
+     * @param note the operation's progress or the reason for its failure; may be empty
+     * @param started the start time, according to the clock of the node that started the operation
+     * @param ended the end time, or empty if the operation is still running
+     * @param outcome how the operation ended, or {@link Outcome#RUNNING}
+     * @throws IllegalArgumentException if a running operation has an end time, or an ended operation has no end time
      */
     public OperationInfo {
         Objects.requireNonNull(kind);
         Objects.requireNonNull(slots);
         if (ended.isEmpty() != (outcome == Outcome.RUNNING)) {
-            throw new IllegalArgumentException("operation " + id + " is " + outcome + ", ended = " + ended);
+            throw new IllegalArgumentException("operation " + id + " is " + outcome + ", ended = " + ended
+                    + ": the end time must be empty if and only if the operation is running");
         }
     }
 
-    /** Whether it has not ended. */
+    /**
+     * Returns whether the operation is still in progress.
+     *
+     * @return {@code true} if the outcome is {@link Outcome#RUNNING}
+     */
     public boolean isRunning() {
         return outcome == Outcome.RUNNING;
     }
 
-    /** How long it took, or has taken at {@code now}. */
+    /**
+     * Returns the duration of the operation.
+     *
+     * @param now the current time, which is used only if the operation is still running
+     * @return the time from the start to the end, or to {@code now} for a running operation
+     */
     public Duration duration(Instant now) {
         return Duration.between(started, ended.orElse(now));
     }

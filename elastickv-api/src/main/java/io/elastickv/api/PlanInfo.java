@@ -4,18 +4,27 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * What the cluster would do to its placement now, and what not, each with the reason. A dry run: asking for it changes
- * nothing.
+ * The placement operations that the cluster would start at this time, and the operations that it considered and
+ * rejected. {@link ClusterView#plan} computes a plan as a dry run, without changing anything.
  *
- * @param operations what would be started, the most urgent first; within the budgets even if all are started at once
- * @param notDone what was considered and is not done
- * @param summary one line about the cluster as the planner saw it
- * @param automation how much of this is done without being asked
+ * @param operations the operations that would be started, most urgent first. All of them can run at the same time
+ *     without exceeding the cluster's limits on concurrent changes.
+ * @param notDone the changes that were considered and rejected
+ * @param summary a one-line description of the cluster as the planner saw it
+ * @param automation the automation level, which determines the operations that the cluster starts automatically
  */
 public record PlanInfo(
         List<PlannedOperation> operations, List<NotDone> notDone, String summary, Automation automation) {
 
-    /** Copies the lists. */
+    /**
+     * Creates an instance with unmodifiable copies of the lists.
+     *
+     * @param operations the operations that would be started, most urgent first. All of them can run at the same time
+     *     without exceeding the cluster's limits on concurrent changes.
+     * @param notDone the changes that were considered and rejected
+     * @param summary a one-line description of the cluster as the planner saw it
+     * @param automation the automation level, which determines the operations that the cluster starts automatically
+     */
     public PlanInfo {
         operations = List.copyOf(operations);
         notDone = List.copyOf(notDone);
@@ -23,12 +32,13 @@ public record PlanInfo(
     }
 
     /**
-     * Something that was considered and is not done.
+     * A change that the planner considered and rejected.
      *
-     * @param rule the rule that asked for it
-     * @param subject what it is about, such as "shard 12"; the first of {@code count}
-     * @param reason why it is not done
-     * @param count how many, this one included, are not done for the same reason
+     * @param rule the planner rule that proposed the change
+     * @param subject the subject of the change, such as "shard 12"; if {@code count} is greater than 1, the first of
+     *     the subjects
+     * @param reason the reason why the change was rejected
+     * @param count the number of changes that were rejected for the same reason, including this change
      */
     public record NotDone(String rule, String subject, String reason, int count) {}
 }

@@ -3,34 +3,56 @@ package io.elastickv.api;
 import java.util.List;
 
 /**
- * Whether a deployment may go on after it started a node, and whether it may stop one: asked of the leaders of all
- * shards, see {@link ClusterView#readiness}. Every sentence names what it is about.
+ * Reports whether a node has caught up with its shards and whether the node can be stopped safely.
+ * {@link ClusterView#readiness} obtains this information from the leaders of all shards. The two lists contain
+ * human-readable sentences, each of which names its subject.
  *
- * @param node the node it was asked for
- * @param missing what the node does not have yet of what it is to have. Empty if nothing is missing
- * @param needed which shards could not go on if the node stopped now, or if it came back with an empty directory. Empty
- *     if none
+ * <pre>{@code
+ * Readiness readiness = node.cluster().readiness(node.name(), Duration.ofMillis(500));
+ * int httpStatus = readiness.isReady() ? 200 : 503;
+ * }</pre>
+ *
+ * @param node the name of the node that was checked
+ * @param missing descriptions of the replicas or data that the node should have but does not have yet; empty if the
+ *     node is ready
+ * @param needed descriptions of the shards that could not continue if the node stopped, or restarted with an empty data
+ *     directory; empty if the node may stop
  */
 public record Readiness(String node, List<String> missing, List<String> needed) {
 
-    /** Copies the lists. */
+    /**
+     * Creates an instance with unmodifiable copies of the lists.
+     *
+     * @param node the name of the node that was checked
+     * @param missing descriptions of the replicas or data that the node should have but does not have yet; empty if the
+     *     node is ready
+     * @param needed descriptions of the shards that could not continue if the node stopped, or restarted with an empty
+     *     data directory; empty if the node may stop
+     */
     public Readiness {
         missing = List.copyOf(missing);
         needed = List.copyOf(needed);
     }
 
     /**
-     * Whether the node has all that was written to the shards of which it is to have a replica: it could be the last
-     * one standing of those that were there before. That says nothing of the other nodes, so it is what a readiness
-     * probe should ask. A node that asks for itself stays as ready as it was while a shard has no leader.
+     * Returns whether the node has all the data that was written to the shards assigned to it. The node could then be
+     * the only survivor among those shards' existing replicas.
+     *
+     * <p>The result does not depend on the health of other nodes, which makes this method suitable for a readiness
+     * probe. If a node checks itself while a shard has no leader, the node keeps its previous readiness.
+     *
+     * @return {@code true} if {@link #missing()} is empty
      */
     public boolean isReady() {
         return missing.isEmpty();
     }
 
     /**
-     * Whether the node may stop now: all shards go on without it, and nothing is lost even if it comes back with an
-     * empty directory. Never so for a node without which there is no majority, as in clusters of one or two.
+     * Returns whether the node can be stopped safely at this time. Stopping is safe if all shards can continue without
+     * the node, and no data is lost even if the node restarts with an empty data directory. The result is never true if
+     * a shard has no majority without the node, as in a cluster of one or two nodes.
+     *
+     * @return {@code true} if {@link #needed()} is empty
      */
     public boolean mayStop() {
         return needed.isEmpty();

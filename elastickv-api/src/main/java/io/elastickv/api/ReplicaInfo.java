@@ -3,21 +3,29 @@ package io.elastickv.api;
 import java.time.Duration;
 
 /**
- * How far a replica is, as its shard's leader sees it.
+ * The replication progress of one replica, as seen by the shard's leader.
  *
- * @param node the node it is on
- * @param leader whether it is the leader
- * @param voter whether it votes and its acknowledgements count; otherwise it is a learner: it is being added, and gets
- *     its vote once it has caught up. While a node's lost replica is replaced both are there
- * @param matchIndex the log index up to which it is known to agree with the leader; 0 for a replica whose data
- *     directory was lost, which counts as a voter until the one that is made anew takes its place
- * @param commitIndex the leader's commit index at the time of the answer
- * @param sinceLastContact how long ago the leader heard from it; zero for the leader itself
+ * @param node the name of the node that stores the replica
+ * @param leader whether the replica is the leader
+ * @param voter whether the replica votes and counts towards a majority. A replica that is not a voter is a learner,
+ *     which is being added and becomes a voter after catching up. While a node's lost replica is being replaced, both
+ *     the old and the new replica are listed.
+ * @param matchIndex the highest log index up to which the replica is known to match the leader. The index is 0 for a
+ *     replica whose data directory was lost. Such a replica counts as a voter until the rebuilt replica takes its
+ *     place.
+ * @param commitIndex the leader's commit index at the time of the query
+ * @param sinceLastContact the time since the leader last received a message from the replica; zero for the leader
+ *     itself
+ * @see ClusterView#replicas
  */
 public record ReplicaInfo(
         String node, boolean leader, boolean voter, long matchIndex, long commitIndex, Duration sinceLastContact) {
 
-    /** How many committed entries it may still lack. */
+    /**
+     * Returns how far the replica is behind the leader.
+     *
+     * @return the number of committed log entries that the replica may not have yet
+     */
     public long lag() {
         return Math.max(0, commitIndex - matchIndex);
     }

@@ -4,23 +4,36 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * When the cluster wants more or fewer nodes. It goes by the operations per second of all nodes, in terms of what they
- * can do: their utilisation.
+ * Specifies when the cluster asks its {@link NodeProvisioner} for more nodes and when the cluster drains nodes.
+ * Decisions are based on <em>utilisation</em>, which is the total number of operations per second divided by the total
+ * capacity of the nodes.
  *
- * <p>Above {@code targetUtilisation} for {@code addAfter}, so many nodes are asked for that it is not above it any
- * more. Nodes are drained only if it has been so low for {@code removeAfter} that those that remain are clearly below
- * the target, by {@link #SLACK}: what was just removed is not asked for again. While nodes join, drain, or are missed,
- * nothing is decided, but that a drain that leaves too few gets another node; after a decision neither, for
- * {@code cooldown}. Nodes fewer than {@code minNodes} are asked for at once.
+ * <pre>{@code
+ * // Between 3 and 12 nodes, each of which can handle 20,000 operations per second.
+ * ScalingPolicy policy = ScalingPolicy.of(20_000, 3, 12).withTargetUtilisation(0.5);
+ * }</pre>
  *
- * @param operationsPerNode how many operations per second a node can do: measured with the application's load, on its
- *     machines
- * @param targetUtilisation how much of that it should do, above 0 and up to 1
- * @param minNodes never fewer; nor fewer than there are replicas of each shard
- * @param maxNodes never more
- * @param addAfter how long it must be too high
- * @param removeAfter how long it must be too low
- * @param cooldown how long after a change nothing is changed
+ * <ul>
+ *   <li>If utilisation stays above {@code targetUtilisation} for {@code addAfter}, the cluster requests enough nodes to
+ *       bring utilisation down to the target.
+ *   <li>If fewer nodes would have been enough throughout {@code removeAfter}, the cluster drains the surplus nodes. The
+ *       remaining nodes must stay at or below {@link #SLACK} times the target. This margin prevents the cluster from
+ *       requesting a node that it has just removed.
+ *   <li>If there are fewer than {@code minNodes} nodes, the cluster requests the missing nodes without waiting for
+ *       {@code addAfter}.
+ *   <li>The cluster makes no decisions based on load while a node is joining, draining or unreachable, or during the
+ *       {@code cooldown} after a change. However, if a drain would leave too few nodes, the cluster requests a
+ *       replacement.
+ * </ul>
+ *
+ * @param operationsPerNode the number of operations per second that one node can handle, measured with the
+ *     application's workload and hardware
+ * @param targetUtilisation the share of that capacity that should be in use, greater than 0 and at most 1
+ * @param minNodes the minimum number of nodes; the cluster also does not shrink below its replication factor
+ * @param maxNodes the maximum number of nodes
+ * @param addAfter how long utilisation must be too high before nodes are added
+ * @param removeAfter how long utilisation must be too low before nodes are drained
+ * @param cooldown how long the cluster waits after a change before making another change
  */
 public record ScalingPolicy(
         double operationsPerNode,
@@ -31,13 +44,21 @@ public record ScalingPolicy(
         Duration removeAfter,
         Duration cooldown) {
 
-    /** After a removal the nodes that remain are at most at this part of the target. */
+    /** The highest utilisation that removing nodes may result in, as a fraction of the target utilisation. */
     public static final double SLACK = 0.85;
 
     /**
-     * Checks the figures.
+     * Creates a policy.
      *
-     * @throws IllegalArgumentException if one is out of range; the message says which
+     * @param operationsPerNode the number of operations per second that one node can handle, measured with the
+     *     application's workload and hardware
+     * @param targetUtilisation the share of that capacity that should be in use, greater than 0 and at most 1
+     * @param minNodes the minimum number of nodes; the cluster also does not shrink below its replication factor
+     * @param maxNodes the maximum number of nodes
+     * @param addAfter how long utilisation must be too high before nodes are added
+     * @param removeAfter how long utilisation must be too low before nodes are drained
+     * @param cooldown how long the cluster waits after a change before making another change
+     * @throws IllegalArgumentException if a value is out of range; the message names the value
      */
     public ScalingPolicy {
         if (!(operationsPerNode > 0) || Double.isInfinite(operationsPerNode)) {
@@ -60,11 +81,14 @@ public record ScalingPolicy(
     }
 
     /**
-     * With a target of 60 %, after half a minute for more and five for fewer nodes, and a cooldown of two minutes.
+     * Creates a policy with the default target and times. The target utilisation is 60 %. Nodes are added after 30
+     * seconds and removed after 5 minutes, and the cooldown is 2 minutes.
      *
-     * @param operationsPerNode how many operations per second a node can do
-     * @param minNodes never fewer
-     * @param maxNodes never more
+     * @param operationsPerNode the number of operations per second that one node can handle
+     * @param minNodes the minimum number of nodes, at least 1
+     * @param maxNodes the maximum number of nodes, at least {@code minNodes}
+     * @return the policy
+     * @throws IllegalArgumentException if a value is out of range
      */
     public static ScalingPolicy of(double operationsPerNode, int minNodes, int maxNodes) {
         return new ScalingPolicy(
@@ -77,12 +101,26 @@ public record ScalingPolicy(
                 Duration.ofMinutes(2));
     }
 
-    /** With another target. */
+    /**
+     * Returns a copy of this policy with a different target utilisation.
+     *
+     * @param other the target utilisation, greater than 0 and at most 1
+     * @return the modified copy
+     * @throws IllegalArgumentException if the value is out of range
+     */
     public ScalingPolicy withTargetUtilisation(double other) {
         return new ScalingPolicy(operationsPerNode, other, minNodes, maxNodes, addAfter, removeAfter, cooldown);
     }
 
-    /** With other times. */
+    /**
+     * Returns a copy of this policy with different times.
+     *
+     * @param otherAddAfter how long utilisation must be too high before nodes are added
+     * @param otherRemoveAfter how long utilisation must be too low before nodes are drained
+     * @param otherCooldown how long the cluster waits after a change before making another change
+     * @return the modified copy
+     * @throws IllegalArgumentException if a duration is negative
+     */
     public ScalingPolicy withTimes(Duration otherAddAfter, Duration otherRemoveAfter, Duration otherCooldown) {
         return new ScalingPolicy(
                 operationsPerNode,

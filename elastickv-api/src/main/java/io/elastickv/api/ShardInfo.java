@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A shard: a Raft group that owns ranges of slots.
+ * Describes a shard, which is a Raft group that stores the keys of some slots.
  *
- * @param id its number
- * @param slots the slots it owns, ordered
- * @param epoch the version of its ownership and membership; grows with each change of either
- * @param replicas the names of the nodes that have a replica with a vote
- * @param leader the node that leads it, as far as known
+ * @param id the ID of the shard
+ * @param slots the slot ranges that the shard owns, in ascending order
+ * @param epoch a number that increases whenever the shard's slots or replicas change
+ * @param replicas the names of the nodes that have a voting replica of the shard
+ * @param leader the name of the node that leads the shard, or empty if no leader is known
  * @param term the Raft term in which the leader was last seen
- * @param state whether it serves
+ * @param state whether the shard is serving requests
  */
 public record ShardInfo(
         int id,
@@ -24,17 +24,28 @@ public record ShardInfo(
         State state)
         implements ClusterStatus.Shard {
 
-    /** Whether a shard serves. */
+    /** The state of a shard, as seen by the local node. */
     public enum State {
-        /** A leader is known. */
+        /** The shard has a known leader and serves requests. */
         SERVING,
-        /** No leader is known: an election is running, or a majority is missing. */
+        /**
+         * The shard has no known leader. Either an election is in progress, or a majority of the replicas is
+         * unreachable.
+         */
         NO_LEADER,
-        /** The replica on this node has failed, the log says why; it is opened again by itself. */
+        /**
+         * The shard's replica on the local node has failed. The node logs the reason and reopens the replica
+         * automatically.
+         */
         FAILED
     }
 
-    /** Whether the shard owns {@code slot}. */
+    /**
+     * Returns whether this shard owns a slot.
+     *
+     * @param slot the slot
+     * @return {@code true} if one of the shard's ranges contains the slot
+     */
     public boolean owns(int slot) {
         for (SlotRange range : slots) {
             if (range.contains(slot)) {

@@ -5,20 +5,20 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What a shard has to do and how large it is. Rates are exponentially weighted means over about three seconds, unless
- * something else is said.
+ * The load and size of a shard. Unless stated otherwise, rates are exponentially weighted averages over about three
+ * seconds.
  *
- * @param shard its number
- * @param slots what it owns, in order
- * @param leader the node that leads it, as far as known
- * @param readsPerSecond reads that its replicas served
- * @param writesPerSecond writes that its leader took
- * @param bytesPerSecond bytes of keys and values, read and written
- * @param applyShare which part of a core a replica needs to apply the writes; 0.1 is a tenth of one
- * @param steadyOpsPerSecond reads and writes as a mean over about half a minute
- * @param entries how many entries it has
- * @param sizeBytes about how many bytes a new replica has to fetch
- * @param hotKeys its keys that stand out, the hottest first
+ * @param shard the ID of the shard
+ * @param slots the slot ranges that the shard owns, in ascending order
+ * @param leader the name of the node that leads the shard, or empty if no leader is known
+ * @param readsPerSecond the rate of reads that the shard's replicas served
+ * @param writesPerSecond the rate of writes that the shard's leader accepted
+ * @param bytesPerSecond the rate of key and value bytes that were read and written
+ * @param applyShare the fraction of one CPU core that a replica needs to apply the writes; 0.1 is 10 % of a core
+ * @param steadyOpsPerSecond the rate of reads and writes, averaged over about 30 seconds
+ * @param entries the number of entries in the shard
+ * @param sizeBytes the approximate number of bytes that a new replica has to fetch
+ * @param hotKeys the shard's hot keys, busiest first
  */
 public record ShardLoadInfo(
         int shard,
@@ -33,14 +33,32 @@ public record ShardLoadInfo(
         long sizeBytes,
         List<HotKeyInfo> hotKeys) {
 
-    /** Copies the lists. */
+    /**
+     * Creates an instance with unmodifiable copies of the lists.
+     *
+     * @param shard the ID of the shard
+     * @param slots the slot ranges that the shard owns, in ascending order
+     * @param leader the name of the node that leads the shard, or empty if no leader is known
+     * @param readsPerSecond the rate of reads that the shard's replicas served
+     * @param writesPerSecond the rate of writes that the shard's leader accepted
+     * @param bytesPerSecond the rate of key and value bytes that were read and written
+     * @param applyShare the fraction of one CPU core that a replica needs to apply the writes; 0.1 is 10 % of a core
+     * @param steadyOpsPerSecond the rate of reads and writes, averaged over about 30 seconds
+     * @param entries the number of entries in the shard
+     * @param sizeBytes the approximate number of bytes that a new replica has to fetch
+     * @param hotKeys the shard's hot keys, busiest first
+     */
     public ShardLoadInfo {
         slots = List.copyOf(slots);
         Objects.requireNonNull(leader);
         hotKeys = List.copyOf(hotKeys);
     }
 
-    /** Reads and writes per second. */
+    /**
+     * Returns the combined rate of reads and writes.
+     *
+     * @return the number of operations per second
+     */
     public double opsPerSecond() {
         return readsPerSecond + writesPerSecond;
     }

@@ -1,17 +1,20 @@
 package io.elastickv.api;
 
 /**
- * A range of slots.
+ * A non-empty range of consecutive {@linkplain KeySlot slots}.
  *
- * @param first the first slot
- * @param last the last slot, included
+ * @param first the first slot, inclusive
+ * @param last the last slot, inclusive
  */
 public record SlotRange(int first, int last) {
 
     /**
-     * Checks the bounds.
+     * Creates a range.
      *
-     * @throws IllegalArgumentException if the range is empty or outside 0 to 16383
+     * @param first the first slot, inclusive
+     * @param last the last slot, inclusive
+     * @throws IllegalArgumentException if {@code first} is greater than {@code last}, or either is not between 0 and
+     *     16383
      */
     public SlotRange {
         if (first < 0 || last >= KeySlot.COUNT || first > last) {
@@ -19,12 +22,21 @@ public record SlotRange(int first, int last) {
         }
     }
 
-    /** Whether {@code slot} is in the range. */
+    /**
+     * Returns whether this range contains a slot.
+     *
+     * @param slot the slot
+     * @return {@code true} if the slot is between {@code first} and {@code last}, inclusive
+     */
     public boolean contains(int slot) {
         return slot >= first && slot <= last;
     }
 
-    /** The number of slots. */
+    /**
+     * Returns the size of this range.
+     *
+     * @return the number of slots
+     */
     public int size() {
         return last - first + 1;
     }

@@ -5,15 +5,23 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * How far a rolling upgrade is. A cluster version is a number that grows with each release that brings new commands or
- * formats.
+ * The progress of a rolling upgrade, as returned by {@link ClusterAdmin#upgradeStatus}. A <em>cluster version</em> is a
+ * number that increases with each release that introduces new commands or data formats.
  *
- * @param activeVersion what the cluster uses; a library that understands less cannot take part any more
- * @param held whether {@link ClusterAdmin#holdUpgrade} keeps it so
- * @param nodeVersions by name, the latest version that each connected node would let be activated
+ * @param activeVersion the cluster version in use; a node that supports only an older version cannot take part in the
+ *     cluster
+ * @param held whether {@link ClusterAdmin#holdUpgrade} is keeping the cluster at the active version
+ * @param nodeVersions the latest version that each connected node allows the cluster to activate, by node name
  */
 public record UpgradeStatus(int activeVersion, boolean held, Map<String, Integer> nodeVersions) {
-    /** Copies the map, ordered by name. */
+    /**
+     * Creates an instance with an unmodifiable copy of the map, sorted by node name.
+     *
+     * @param activeVersion the cluster version in use; a node that supports only an older version cannot take part in
+     *     the cluster
+     * @param held whether {@link ClusterAdmin#holdUpgrade} is keeping the cluster at the active version
+     * @param nodeVersions the latest version that each connected node allows the cluster to activate, by node name
+     */
     public UpgradeStatus {
         nodeVersions = Collections.unmodifiableMap(new TreeMap<>(nodeVersions));
     }

@@ -112,7 +112,8 @@ public final class Elastickv {
      *
      * <p>The default host is 127.0.0.1. If a {@link #discovery} is set, the default is the IP address of this machine's
      * host name. The default port is {@value #DEFAULT_PORT}, or any free port for a storage-less node. If a
-     * {@link #bindAddress} is set, the defaults are taken from that address.
+     * {@link #bindAddress} is set, its host and port are the defaults, except that a wildcard host is replaced by the
+     * IP address of this machine's host name.
      *
      * @param host a host name or an IP address, but not a wildcard address such as {@code 0.0.0.0}
      * @param port the TCP port; a storage-less node may pass 0 for any free port

@@ -105,7 +105,7 @@ class LostMajorityIT {
             assertThat(lost).extracting(LostMajority::shard).containsExactly("shard 1", "shard 2", "the catalog");
             assertThat(lost.get(0).survivor()).contains("n1");
             assertThat(lost.get(1).survivor()).isEmpty();
-            assertThat(lost.get(1).loss()).contains("nothing is left of it").contains("Restore a backup");
+            assertThat(lost.get(1).loss()).contains("no replica survives").contains("Restore a backup");
             for (int i : List.of(0, 1)) {
                 cluster.awaitLeaderOf(i);
                 Bytes key = keyOf(cluster, i);

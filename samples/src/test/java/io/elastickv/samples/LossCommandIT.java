@@ -68,8 +68,8 @@ class LossCommandIT {
             }
         }
         assertThat(said.toString(UTF_8))
-                .contains("the catalog: goes on from entry ")
-                .contains("what nodes [n1, n2] acknowledged later may be lost")
+                .contains("the catalog: continues from log entry ")
+                .contains("Writes that nodes [n1, n2] acknowledged later may be lost")
                 .contains("nothing was changed; --accept-loss does it")
                 .contains("done. Start lost nodes with empty directories only")
                 .endsWith("value" + System.lineSeparator());
