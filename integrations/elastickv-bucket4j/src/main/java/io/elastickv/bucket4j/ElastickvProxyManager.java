@@ -23,8 +23,23 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buckets as entries of a map, changed by compare-and-swap. Failures of the store are passed on: a swap of unknown
- * outcome is not repeated, as that could take tokens twice. Thread-safe.
+ * A Bucket4j proxy manager that stores each bucket as an entry of a {@link DistributedMap} and updates the entry with
+ * compare-and-swap. This class is thread-safe.
+ *
+ * <pre>{@code
+ * ElastickvProxyManager<String> buckets = ElastickvProxyManager.builder(node, "limits", Codecs.utf8())
+ *         .requestTimeout(Duration.ofSeconds(5))
+ *         .build();
+ * BucketConfiguration perMinute = BucketConfiguration.builder()
+ *         .addLimit(limit -> limit.capacity(100).refillGreedy(100, Duration.ofMinutes(1)))
+ *         .build();
+ * boolean allowed = buckets.getProxy("ann", () -> perMinute).tryConsume(1);
+ * }</pre>
+ *
+ * <p>Exceptions from the store propagate to the caller. An update whose outcome is unknown is not retried, because a
+ * retry could consume the tokens twice.
+ *
+ * @param <K> the type of the keys that identify buckets
  */
 public final class ElastickvProxyManager<K> extends AbstractCompareAndSwapBasedProxyManager<K> {
     private final KeyValueStore store;
@@ -41,12 +56,25 @@ public final class ElastickvProxyManager<K> extends AbstractCompareAndSwapBasedP
         this.expiration = builder.getExpirationAfterWrite().orElseGet(ExpirationAfterWriteStrategy::none);
     }
 
-    /** For the buckets in the map of this name. */
+    /**
+     * Returns a builder for a proxy manager that stores its buckets in the given map.
+     *
+     * @param <K> the type of the keys that identify buckets
+     * @param node the running node
+     * @param mapName the name of the map that stores the buckets
+     * @param keys the codec for the keys
+     * @return a new builder
+     */
     public static <K> Builder<K> builder(ElastickvNode node, String mapName, Codec<K> keys) {
         return new Builder<>(node.store(), node.map(mapName, keys, Codecs.bytes()));
     }
 
-    /** Takes the usual settings of Bucket4j. Without {@code expirationAfterWrite} buckets stay for ever. */
+    /**
+     * Builds an {@link ElastickvProxyManager} with the standard Bucket4j settings. Buckets never expire unless
+     * {@code expirationAfterWrite} is set.
+     *
+     * @param <K> the type of the keys that identify buckets
+     */
     public static final class Builder<K> extends AbstractProxyManagerBuilder<K, ElastickvProxyManager<K>, Builder<K>> {
         private final KeyValueStore store;
         private final DistributedMap<K, Bytes> buckets;

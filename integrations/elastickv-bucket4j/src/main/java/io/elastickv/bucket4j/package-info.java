@@ -1,4 +1,7 @@
-/** Rate limits of Bucket4j that all nodes share. */
+/**
+ * Integrates Elastickv with Bucket4j, so that all nodes share the same rate limits. See
+ * {@link io.elastickv.bucket4j.ElastickvProxyManager}.
+ */
 @NullMarked
 package io.elastickv.bucket4j;
 

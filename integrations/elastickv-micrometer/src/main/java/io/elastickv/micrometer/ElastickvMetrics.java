@@ -18,14 +18,26 @@ import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Meters of a node's log, checkpoints, replicas and cluster, tagged with its name. They are read from local knowledge
- * when the registry asks, and cost calls nothing.
+ * Publishes Micrometer meters for a node's log, checkpoints, operations, replicas and cluster. The meter names start
+ * with {@code elastickv.}, and the tag {@code node} contains the node's name.
+ *
+ * <pre>{@code
+ * MeterRegistry registry = new SimpleMeterRegistry();
+ * new ElastickvMetrics(node).bindTo(registry);
+ * }</pre>
+ *
+ * <p>The meters read the node's local state when the registry polls them. They send no network requests and add no
+ * overhead to store operations.
  */
 public final class ElastickvMetrics implements MeterBinder {
 
     private final ElastickvNode node;
 
-    /** The meters hold {@code node} weakly. */
+    /**
+     * Creates a binder for a node. The registered meters hold only a weak reference to the node.
+     *
+     * @param node the node to monitor
+     */
     public ElastickvMetrics(ElastickvNode node) {
         this.node = Objects.requireNonNull(node, "node");
     }
@@ -51,10 +63,10 @@ public final class ElastickvMetrics implements MeterBinder {
 
         nodeCounter(registry, "operations", "Operations sent to shards", of ->
                 (double) of.callMetrics().operations());
-        nodeCounter(registry, "retries", "Operations sent again", of ->
+        nodeCounter(registry, "retries", "Retries of operations", of ->
                 (double) of.callMetrics().retries());
         Gauge.builder("elastickv.pending", node, of -> of.callMetrics().pending())
-                .description("Operations under way")
+                .description("Operations in flight")
                 .tag("node", node.name())
                 .register(registry);
         String self = node.name();
@@ -62,13 +74,13 @@ public final class ElastickvMetrics implements MeterBinder {
         count(
                 registry,
                 "shards.unavailable",
-                "Shards without a known leader, or whose replica here has failed",
+                "Shards that have no known leader or whose replica on this node has failed",
                 ClusterView::shards,
                 shard -> shard.state() != ShardInfo.State.SERVING);
         count(
                 registry,
                 "replicas",
-                "Shards with a voter on this node",
+                "Shards with a voting replica on this node",
                 ClusterView::shards,
                 shard -> shard.replicas().contains(self));
         count(
@@ -81,13 +93,13 @@ public final class ElastickvMetrics implements MeterBinder {
         count(
                 registry,
                 "members.unreachable",
-                "Members that this node does not reach",
+                "Members that this node cannot reach",
                 ClusterView::nodes,
                 other -> other.member() && other.state() == NodeInfo.State.DOWN);
         count(
                 registry,
                 "placement.operations",
-                "Splits, merges, moves and the like that are running",
+                "Placement operations in progress, such as splits, merges and replica moves",
                 ClusterView::operations,
                 OperationInfo::isRunning);
     }

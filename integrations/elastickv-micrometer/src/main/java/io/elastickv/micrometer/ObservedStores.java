@@ -18,9 +18,17 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes each call of a store an observation, of which the registry's handlers make timers or spans. It is named
- * {@code elastickv.calls}, with the tags {@code operation} (the method) and {@code outcome} ({@code ok},
- * {@code not_applied} or {@code unknown}). Keys and values are not recorded.
+ * Wraps a store so that each operation is recorded as a Micrometer observation. The handlers of the observation
+ * registry can turn the observations into timers or tracing spans.
+ *
+ * <pre>{@code
+ * ObservationRegistry registry = ObservationRegistry.create();
+ * KeyValueStore store = ObservedStores.observe(node.store(), registry);
+ * store.put(Bytes.utf8("hello"), Bytes.utf8("world"));
+ * }</pre>
+ *
+ * <p>The observations are named {@code elastickv.calls}. The tag {@code operation} contains the method name, and the
+ * tag {@code outcome} is {@code ok}, {@code not_applied} or {@code unknown}. Keys and values are not recorded.
  */
 public final class ObservedStores {
 
@@ -29,7 +37,14 @@ public final class ObservedStores {
 
     private ObservedStores() {}
 
-    /** The same store, observed; so are the views that it gives, such as {@link KeyValueStore#async()}. */
+    /**
+     * Returns a view of a store that records an observation for each operation. Views obtained from the result, such as
+     * {@link KeyValueStore#async()}, also record observations.
+     *
+     * @param store the store to observe
+     * @param registry the registry that receives the observations
+     * @return the observed view
+     */
     public static KeyValueStore observe(KeyValueStore store, ObservationRegistry registry) {
         return proxy(
                 KeyValueStore.class,
@@ -54,7 +69,7 @@ public final class ObservedStores {
                 return proxy(returned, call(method, arguments), registry);
             }
             if (returned == Iterable.class) {
-                // So that each page of keys() is a scan of the observed store.
+                // Run the default keys() method on the proxy, so that the scan of each page is observed.
                 return InvocationHandler.invokeDefault(proxy, method, arguments);
             }
             return observe(method, arguments);
@@ -90,8 +105,9 @@ public final class ObservedStores {
     }
 
     /**
-     * A future of its own: the caller's stages are not timed, and its exception is not wrapped as that of a dependent
-     * stage would be.
+     * Returns a future that completes like {@code call}, after the observation has been stopped. The caller's stages
+     * are therefore not timed. The result is a new future rather than a dependent stage, because a dependent stage
+     * would wrap the exception in a {@link CompletionException}.
      */
     private static <T> CompletableFuture<T> whenStopped(CompletableFuture<T> call, Observation observation) {
         CompletableFuture<T> result = new CompletableFuture<>();

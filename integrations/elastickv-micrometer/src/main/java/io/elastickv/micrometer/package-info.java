@@ -1,4 +1,7 @@
-/** Metrics of a node, and observations of the calls of its store. */
+/**
+ * Integrates Elastickv with Micrometer. {@link io.elastickv.micrometer.ElastickvMetrics} publishes the metrics of a
+ * node, and {@link io.elastickv.micrometer.ObservedStores} times and traces the operations of a store.
+ */
 @NullMarked
 package io.elastickv.micrometer;
 

@@ -16,19 +16,39 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
 /**
- * ShedLock's locks as entries of a map that expire. Each names its holder, and only that one can change it. The store
- * is given durations, so the clocks of the applications need not agree. Thread-safe.
+ * A ShedLock lock provider that stores each lock as an expiring entry of a {@link DistributedMap}. This class is
+ * thread-safe.
+ *
+ * <pre>{@code
+ * LockProvider locks = new ElastickvLockProvider(node);
+ * Runnable report = () -> System.out.println("running the report");
+ * new DefaultLockingTaskExecutor(locks).executeWithLock(
+ *         report, new LockConfiguration(Instant.now(), "report", Duration.ofMinutes(10), Duration.ZERO));
+ * }</pre>
+ *
+ * <p>Each entry identifies the lock's holder, and only that holder can extend or release the lock. The provider sends
+ * durations to the store instead of timestamps, so the applications' clocks do not have to be synchronized.
  */
 public final class ElastickvLockProvider implements ExtensibleLockProvider {
     private final ElastickvNode node;
     private final DistributedMap<String, String> locks;
 
-    /** With the map {@code shedlock}. */
+    /**
+     * Creates a provider that stores its locks in the map named {@code shedlock}.
+     *
+     * @param node the running node
+     */
     public ElastickvLockProvider(ElastickvNode node) {
         this(node, "shedlock");
     }
 
-    /** With a map of its own, for applications that share a cluster but not their tasks. */
+    /**
+     * Creates a provider that stores its locks in the given map. Use separate maps for applications that share a
+     * cluster but have independent tasks.
+     *
+     * @param node the running node
+     * @param mapName the name of the map that stores the locks
+     */
     public ElastickvLockProvider(ElastickvNode node, String mapName) {
         this.node = node;
         this.locks = node.map(mapName, Codecs.utf8(), Codecs.utf8());
@@ -61,7 +81,8 @@ public final class ElastickvLockProvider implements ExtensibleLockProvider {
 
         @Override
         protected void doUnlock() {
-            // A task that was cancelled unlocks too, and the store does not wait for an interrupted thread.
+            // A cancelled task must also release its lock. Clear the interrupt status for the duration of the write,
+            // because the store does not wait for a result on an interrupted thread.
             boolean interrupted = Thread.interrupted();
             try {
                 Duration rest = Duration.between(ClockProvider.now(), lockConfiguration.getLockAtLeastUntil());
@@ -78,7 +99,7 @@ public final class ElastickvLockProvider implements ExtensibleLockProvider {
         }
 
         private boolean keepFor(Duration time, Condition condition) {
-            // ShedLock allows zero, and the store does not.
+            // ShedLock allows a duration of zero, but the store requires at least one millisecond.
             Duration positive = Duration.ofMillis(Math.max(1, time.toMillis()));
             PutOptions options = PutOptions.defaults().when(condition).expireAfter(positive);
             return node.store().put(key, holder, options).applied();

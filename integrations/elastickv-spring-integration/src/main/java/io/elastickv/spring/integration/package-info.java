@@ -1,4 +1,7 @@
-/** The locks of the cluster for Spring Integration. */
+/**
+ * Makes Elastickv's cluster-wide locks available to Spring Integration. See
+ * {@link io.elastickv.spring.integration.ElastickvLockRegistry}.
+ */
 @NullMarked
 package io.elastickv.spring.integration;
 

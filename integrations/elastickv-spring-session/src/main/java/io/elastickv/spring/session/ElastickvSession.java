@@ -15,7 +15,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.session.Session;
 import org.springframework.session.SessionIdGenerator;
 
-/** One request's copy of a session, which remembers what was changed in it. Thread-safe. */
+/**
+ * One request's copy of a session in an {@link ElastickvSessionRepository}. The copy tracks the request's changes, so
+ * that saving the session writes only those changes over the stored state.
+ *
+ * <p>After modifying an attribute's object, call {@link #setAttribute} again so that the change is saved. This class is
+ * thread-safe.
+ */
 public final class ElastickvSession implements Session {
     private final Codec<Object> codec;
     private final SessionIdGenerator ids;
@@ -27,7 +33,11 @@ public final class ElastickvSession implements Session {
     private Instant accessed;
     private @Nullable Duration changedMaxInactive;
 
-    /** @param storedId null for a new session */
+    /**
+     * Creates a copy of a session.
+     *
+     * @param storedId the ID under which the session is stored, or null for a new session
+     */
     ElastickvSession(
             String id, @Nullable String storedId, SessionState base, Codec<Object> codec, SessionIdGenerator ids) {
         this.id = id;
@@ -57,7 +67,7 @@ public final class ElastickvSession implements Session {
             try {
                 decoded.put(name, codec.decode(bytes));
             } catch (RuntimeException e) {
-                // Without the cause, which may quote the value.
+                // Omit the cause, because its message may quote the attribute's value.
                 throw new CodecException("the session attribute " + name + " cannot be read as " + codec.typeName()
                         + ": " + e.getClass());
             }
@@ -130,7 +140,7 @@ public final class ElastickvSession implements Session {
                 && accessed.equals(base.accessed());
     }
 
-    /** The state as this request sees it. */
+    /** Returns the state of the session as this request sees it, including unsaved changes. */
     synchronized SessionState ownState() {
         Map<String, Bytes> attributes = new HashMap<>(base.attributes());
         for (String name : changed) {
@@ -140,12 +150,15 @@ public final class ElastickvSession implements Session {
         return new SessionState(base.created(), accessed, getMaxInactiveInterval(), attributes, base.indexes());
     }
 
-    /** What others have stored meanwhile, with those parts of {@code own} that were changed here. */
+    /**
+     * Applies this request's changes, which are taken from {@code own}, to the currently stored state. The stored state
+     * may include changes from concurrent requests.
+     */
     synchronized SessionState merge(SessionState own, SessionState stored) {
         Map<String, Bytes> attributes = new HashMap<>(stored.attributes());
         changed.forEach(
                 name -> attributes.compute(name, (any, old) -> own.attributes().get(name)));
-        // A slow request must not take back the access of a later one.
+        // A slow request must not overwrite the more recent access time that a later request has saved.
         boolean overtaken =
                 stored.accessed().isAfter(base.accessed()) && stored.accessed().isAfter(accessed);
         return new SessionState(

@@ -30,11 +30,22 @@ import org.springframework.session.UuidSessionIdGenerator;
 import org.springframework.util.ClassUtils;
 
 /**
- * Sessions as entries of a map that expire. Saving merges what a request has changed into what is stored, in one
- * transaction with the entries of the index. Those have the session's id as their hash tag, so only a change of the id
- * spans shards.
+ * A Spring Session repository that stores each session as an expiring entry of a {@link DistributedMap}. In a Spring
+ * application, declare the repository as a bean and add {@code @EnableSpringHttpSession}. The repository can also be
+ * used directly:
  *
- * <p>Thread-safe once it is set up.
+ * <pre>{@code
+ * ElastickvSessionRepository sessions = new ElastickvSessionRepository(node, "sessions");
+ * ElastickvSession session = sessions.createSession();
+ * session.setAttribute("user", "ann");
+ * sessions.save(session);
+ * }</pre>
+ *
+ * <p>Saving a session merges the request's changes into the stored session and updates the session's index entries, all
+ * in one transaction. The session and its index entries use the session ID as their hash tag, so a transaction spans
+ * several shards only when the ID changes.
+ *
+ * <p>Call the setters before using the repository. After that, the repository is thread-safe.
  */
 public final class ElastickvSessionRepository implements FindByIndexNameSessionRepository<ElastickvSession> {
     private final KeyValueStore store;
@@ -45,7 +56,15 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
     private IndexResolver<Session> resolver = new PrincipalNameIndexResolver<>();
     private SessionIdGenerator ids = UuidSessionIdGenerator.getInstance();
 
-    /** With attributes in Java serialization, which those of Spring Security expect. */
+    /**
+     * Creates a repository that stores attributes with Java serialization, which the attributes of Spring Security
+     * require. Any client that can write to the store controls the data that the application deserializes, so consider
+     * setting {@code jdk.serialFilter}.
+     *
+     * @param node the running node
+     * @param mapName the name of the map that stores the sessions; the index is stored in the map named {@code mapName
+     *     + ".index"}
+     */
     public ElastickvSessionRepository(ElastickvNode node, String mapName) {
         this(
                 node,
@@ -57,7 +76,14 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
                                 .convert(bytes.toByteArray())));
     }
 
-    /** In the maps {@code mapName} and {@code mapName.index}, with a codec that keeps the types of attributes. */
+    /**
+     * Creates a repository that stores attributes with the given codec.
+     *
+     * @param node the running node
+     * @param mapName the name of the map that stores the sessions; the index is stored in the map named {@code mapName
+     *     + ".index"}
+     * @param attributes the codec for attribute values, which must preserve the type of each value
+     */
     public ElastickvSessionRepository(ElastickvNode node, String mapName, Codec<Object> attributes) {
         this.store = node.store();
         this.sessions = node.map(mapName, Codecs.utf8(), new SessionCodec());
@@ -65,17 +91,30 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
         this.attributes = Objects.requireNonNull(attributes, "attributes");
     }
 
-    /** How long new sessions last unused; negative for ever. Default: 30 minutes. */
+    /**
+     * Sets how long a new session may be inactive before it expires. The default is 30 minutes.
+     *
+     * @param interval the maximum inactive time, or a negative duration if sessions should never expire
+     */
     public void setDefaultMaxInactiveInterval(Duration interval) {
         maxInactive = Objects.requireNonNull(interval, "interval");
     }
 
-    /** By which of their attributes sessions are found. Default: the name of the principal. */
+    /**
+     * Sets the resolver that determines the index values by which sessions can be found. By default, sessions are
+     * indexed by principal name.
+     *
+     * @param resolver the index resolver
+     */
     public void setIndexResolver(IndexResolver<Session> resolver) {
         this.resolver = Objects.requireNonNull(resolver, "resolver");
     }
 
-    /** Default: random UUIDs. */
+    /**
+     * Sets the generator of session IDs. By default, IDs are random UUIDs.
+     *
+     * @param generator the ID generator
+     */
     public void setSessionIdGenerator(SessionIdGenerator generator) {
         ids = Objects.requireNonNull(generator, "generator");
     }
@@ -87,7 +126,12 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
         return new ElastickvSession(ids.generate(), null, empty, attributes, ids);
     }
 
-    /** Does nothing if the session was deleted, has expired or got another id meanwhile: a logout is never undone. */
+    /**
+     * Saves the changes that were made to a session. This method does nothing if the stored session has been deleted,
+     * has expired, or has been given a new ID in the meantime. A concurrent request therefore never undoes a logout.
+     *
+     * @param session the session to save
+     */
     @Override
     public void save(ElastickvSession session) {
         synchronized (session) {
@@ -118,7 +162,7 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
         Map<String, ElastickvSession> found = new HashMap<>();
         for (var entry : index.entries(prefix(name, value))) {
             ElastickvSession session = findById(entry.getValue());
-            // It may have changed hands since the index was read.
+            // The session's index value may have changed since the index was read.
             if (session != null && value.equals(session.ownState().indexes().get(name))) {
                 found.put(session.getId(), session);
             }
@@ -142,7 +186,10 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
         return true;
     }
 
-    /** Removes a session and its entries in the index, unless the transaction writes them again. */
+    /**
+     * Deletes a session and its index entries in the transaction, and returns the deleted state. A later write in the
+     * same transaction may store them again.
+     */
     private Optional<SessionState> take(Transaction tx, String id) {
         Optional<SessionState> found = tx.get(sessions, key(id));
         found.ifPresent(state -> {
@@ -160,7 +207,10 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
         return "{" + id + "}";
     }
 
-    /** Escaped, so that no value is the beginning of another or has a hash tag. */
+    /**
+     * Returns the key prefix of the index entries for a name and a value. Both parts are URL-encoded, so that one
+     * prefix is never the start of another prefix and never contains a hash tag.
+     */
     private static String prefix(String name, String value) {
         return URLEncoder.encode(name, UTF_8) + ":" + URLEncoder.encode(value, UTF_8) + ":";
     }

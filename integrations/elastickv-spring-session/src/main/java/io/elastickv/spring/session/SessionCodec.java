@@ -14,7 +14,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** The stored form of a session: a version, three times in milliseconds, its attributes and its indexes. */
+/**
+ * Encodes a session for storage. The format consists of a version byte, the creation time, the last access time and the
+ * maximum inactive interval (all in milliseconds), the attributes, and the indexes.
+ */
 final class SessionCodec implements Codec<SessionState> {
     private static final byte VERSION = 1;
 
@@ -38,7 +41,7 @@ final class SessionCodec implements Codec<SessionState> {
     public SessionState decode(Bytes bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes.toByteArray());
         if (in.get() != VERSION) {
-            throw new IllegalArgumentException("not a session of version " + VERSION);
+            throw new IllegalArgumentException("the stored value is not a session in format version " + VERSION);
         }
         return new SessionState(
                 Instant.ofEpochMilli(in.getLong()),

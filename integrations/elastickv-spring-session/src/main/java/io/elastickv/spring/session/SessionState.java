@@ -7,10 +7,12 @@ import java.time.Instant;
 import java.util.Map;
 
 /**
- * What the store has of a session.
+ * The stored state of a session.
  *
- * @param attributes each encoded by itself, so that a request can leave those of others as they are
- * @param indexes under which values it is listed, so that removing it needs no attribute to be readable
+ * @param attributes the attribute values. Each value is encoded separately, so that a request can leave the attributes
+ *     of other requests unchanged.
+ * @param indexes the index values under which the session is listed. They are stored so that the session can be deleted
+ *     even if its attributes cannot be decoded.
  */
 record SessionState(
         Instant created,
