@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -104,6 +105,12 @@ public final class HotSpotDemo implements Callable<Integer> {
             description = "Where the report is written. Default: ${DEFAULT-VALUE}")
     private Path file = Path.of("hotspot-report.html");
 
+    @Option(
+            names = "--heat-map",
+            paramLabel = "FILE",
+            description = "Also writes an SVG heat map of the load on each node during the first hot spot.")
+    private @Nullable Path heatMapFile;
+
     private final PrintStream out = System.out;
     private final TextTable table =
             new TextTable("STORM", "WHEN", "OPS/S", "P50 MS", "P99 MS", "MAX MS", "HOTTEST NODE", "FAILED");
@@ -179,6 +186,9 @@ public final class HotSpotDemo implements Callable<Integer> {
                     recorder,
                     "Zipf " + EXPONENT + " in shard " + first.id(),
                     new Storm(stores, Storm.keysIn(first::owns, KEYS), Storm.zipf(KEYS, EXPONENT), reads / 100.0));
+            if (heatMapFile != null) {
+                Files.writeString(heatMapFile, recorder.report().heatMap("Load per node while one shard is hot"));
+            }
             int slot = slotInTheMiddle(shards.get(shards.size() / 2));
             failed += storm(
                     node,

@@ -86,6 +86,13 @@ final class HotspotReport {
         return template.substring(0, at) + json() + template.substring(at + PLACE.length());
     }
 
+    /** Returns an SVG heat map of the node loads that have been recorded so far. */
+    String heatMap(String heading) {
+        Map<Instant, String> notes = new TreeMap<>();
+        marks.forEach(mark -> notes.put(mark.time(), mark.text()));
+        return NodeHeatMap.draw(heading, nodes, notes, operations);
+    }
+
     private static String template() {
         try (InputStream in = HotspotReport.class.getResourceAsStream(TEMPLATE)) {
             if (in == null) {
