@@ -14,9 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what {@link ByteWriter} wrote. Every length is compared with what is left before anything is allocated, so the
- * memory taken is a small multiple of the input. What is read shares nothing with the input. Throws
- * {@link MalformedMessageException}. Not thread-safe.
+ * Reads the fields that a {@link ByteWriter} wrote. Every length is checked against the remaining input before memory
+ * is allocated, so decoding uses at most a small multiple of the input size. Decoded values are copies that share no
+ * memory with the input. Invalid input causes a {@link MalformedMessageException}. Not thread-safe.
  */
 public final class ByteReader {
 
@@ -26,12 +26,14 @@ public final class ByteReader {
         this.source = source;
     }
 
-    /** Reads a record that takes all of {@code bytes}; {@code what} names it in errors. */
+    /**
+     * Decodes a record that occupies all of {@code bytes}. Error messages use {@code what} as the name of the record.
+     */
     public static <T> T decode(String what, byte[] bytes, Function<ByteReader, T> fields) {
         return decode(what, ByteBuffer.wrap(bytes), fields);
     }
 
-    /** Reads a record that takes all that remains of {@code bytes}. */
+    /** Decodes a record that occupies all remaining bytes of the buffer. */
     public static <T> T decode(String what, ByteBuffer bytes, Function<ByteReader, T> fields) {
         T record = decodeNext(what, bytes, fields);
         if (bytes.hasRemaining()) {
@@ -40,14 +42,17 @@ public final class ByteReader {
         return record;
     }
 
-    /** Reads a record and leaves the position behind it: another record may follow, or fields of a later version. */
+    /**
+     * Decodes a record and leaves the buffer positioned after it. Another record, or fields added by a later version,
+     * may follow.
+     */
     public static <T> T decodeNext(String what, ByteBuffer bytes, Function<ByteReader, T> fields) {
         try {
             return fields.apply(new ByteReader(bytes));
         } catch (BufferUnderflowException e) {
             throw new MalformedMessageException(what + ": cut short", e);
         } catch (IllegalArgumentException e) {
-            // Also what the record's constructor refuses.
+            // This also covers values that the record's constructor rejects.
             throw new MalformedMessageException(what + ": " + e.getMessage(), e);
         }
     }
@@ -56,13 +61,13 @@ public final class ByteReader {
         return source.hasRemaining();
     }
 
-    /** Reads a byte that must be {@code known}. */
+    /** Reads a version byte and checks that it equals {@code known}. */
     public ByteReader expectVersion(int known) {
         getVersion(known, known);
         return this;
     }
 
-    /** Reads a byte that must be one of these versions. */
+    /** Reads a version byte and checks that it is between {@code oldest} and {@code newest}, inclusive. */
     public int getVersion(int oldest, int newest) {
         int version = getByte();
         if (version < oldest || version > newest) {
@@ -73,7 +78,7 @@ public final class ByteReader {
         return version;
     }
 
-    /** Skips the next byte if there is one and it is {@code marker}; whether it did. */
+    /** Skips the next byte if it exists and equals {@code marker}. Returns whether a byte was skipped. */
     public boolean skipIf(byte marker) {
         boolean found = source.hasRemaining() && source.get(source.position()) == marker;
         if (found) {
@@ -82,7 +87,7 @@ public final class ByteReader {
         return found;
     }
 
-    /** Unsigned. */
+    /** Reads an unsigned byte. */
     public int getByte() {
         return source.get() & 0xff;
     }
@@ -91,12 +96,12 @@ public final class ByteReader {
         return atMost(getByte(), 1) == 1;
     }
 
-    /** The element whose index is the next byte. */
+    /** Reads a byte and returns the element of {@code byCode} at that index. */
     public <T> T getOneOf(List<T> byCode) {
         return byCode.get(atMost(getByte(), byCode.size() - 1));
     }
 
-    /** Unsigned. */
+    /** Reads an unsigned two-byte integer. */
     public int getShort() {
         return source.getShort() & 0xffff;
     }
@@ -109,7 +114,10 @@ public final class ByteReader {
         return source.getLong();
     }
 
-    /** The shortest encoding only, so that equal contents have equal bytes. */
+    /**
+     * Reads an unsigned LEB128 integer. Only the shortest encoding is accepted, so that equal values always have equal
+     * bytes.
+     */
     public long getVarint() {
         long value = 0;
         for (int shift = 0; shift < 64; shift += 7) {
@@ -125,7 +133,7 @@ public final class ByteReader {
         throw new MalformedMessageException("malformed varint before offset " + source.position());
     }
 
-    /** A varint from 0 to {@code max}. */
+    /** Reads a varint and checks that it is between 0 and {@code max}, inclusive. */
     public int getVarint(int max) {
         return atMost(getVarint(), max);
     }
@@ -143,12 +151,15 @@ public final class ByteReader {
         return (value >>> 1) ^ -(value & 1);
     }
 
-    /** The number of elements that follow, a varint; each of them takes at least {@code minBytes} bytes. */
+    /**
+     * Reads an element count as a varint. Checks that the remaining input can hold that many elements of at least
+     * {@code minBytes} bytes each.
+     */
     public int getCount(int minBytes) {
         return atMost(getVarint(), source.remaining() / minBytes);
     }
 
-    /** {@code count} elements, each of at least one byte. */
+    /** Reads {@code count} elements, each of which must occupy at least one byte. */
     public <T> List<T> getList(int count, Supplier<T> read) {
         List<T> elements = new ArrayList<>(fitting(count));
         for (int i = 0; i < count; i++) {
@@ -163,7 +174,7 @@ public final class ByteReader {
         return value;
     }
 
-    /** All that is left. */
+    /** Reads all remaining bytes. */
     public byte[] getRest() {
         return getRaw(source.remaining());
     }

@@ -10,12 +10,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the fields of a record, or only counts their bytes. Counting first gives an array of the exact size, so large
- * values are copied once. Fixed integers are big-endian. Not thread-safe.
+ * Writes the fields of a record, or only counts their bytes. A counting pass before the writing pass gives the exact
+ * array size, so large values are copied only once. Fixed-width integers are big-endian. Not thread-safe.
  */
 public final class ByteWriter {
 
-    /** Null while counting. */
+    /** The buffer to write to, or null during a counting pass. */
     private final @Nullable ByteBuffer target;
 
     private long counted;
@@ -24,25 +24,26 @@ public final class ByteWriter {
         this.target = target;
     }
 
-    /** A writer at the position of a big-endian buffer. */
+    /** Returns a writer that writes at the current position of a big-endian buffer. */
     public static ByteWriter into(ByteBuffer target) {
         return new ByteWriter(target);
     }
 
-    /** How many bytes {@code record} takes. */
+    /** Returns the encoded size of {@code record} in bytes. */
     public static int sizeOf(Writable record) {
         ByteWriter counter = new ByteWriter(null);
         record.writeTo(counter);
         return Math.toIntExact(counter.counted);
     }
 
-    /** The bytes of {@code record}; the array passes to the caller. */
+    /** Encodes {@code record} into a new array, which the caller owns. */
     public static byte[] encode(Writable record) {
         byte[] bytes = new byte[sizeOf(record)];
         ByteBuffer target = ByteBuffer.wrap(bytes);
         record.writeTo(into(target));
         if (target.hasRemaining()) {
-            throw new IllegalStateException("wrote " + target.position() + " bytes, counted " + bytes.length);
+            throw new IllegalStateException(
+                    "the record wrote " + target.position() + " bytes, but its counting pass gave " + bytes.length);
         }
         return bytes;
     }
@@ -65,7 +66,7 @@ public final class ByteWriter {
         return putByte(value ? 1 : 0);
     }
 
-    /** Two bytes, unsigned. */
+    /** Writes an unsigned two-byte integer. */
     public ByteWriter putShort(int value) {
         if (value >>> Short.SIZE != 0) {
             throw new IllegalArgumentException(value + " does not fit into two bytes");
@@ -91,7 +92,7 @@ public final class ByteWriter {
         return this;
     }
 
-    /** LEB128 of the unsigned value: at most ten bytes. */
+    /** Writes the value as an unsigned LEB128 integer, which takes at most ten bytes. */
     public ByteWriter putVarint(long value) {
         if (target == null) {
             counted += (63 - Long.numberOfLeadingZeros(value | 1)) / 7 + 1;
@@ -106,7 +107,7 @@ public final class ByteWriter {
         return this;
     }
 
-    /** A varint that must not be negative. */
+    /** Writes a varint, and throws if the value is negative. */
     public ByteWriter putNonNegative(long value) {
         if (value < 0) {
             throw new IllegalArgumentException(value + " is negative");
@@ -114,12 +115,12 @@ public final class ByteWriter {
         return putVarint(value);
     }
 
-    /** A varint in zigzag encoding, which keeps small negative numbers short. */
+    /** Writes a varint in zigzag encoding, which keeps small negative numbers short. */
     public ByteWriter putZigzag(long value) {
         return putVarint((value << 1) ^ (value >> 63));
     }
 
-    /** The bytes without their length. */
+    /** Writes the bytes without a length prefix. */
     public ByteWriter putRaw(byte[] value) {
         if (target == null) {
             counted += value.length;
@@ -129,7 +130,7 @@ public final class ByteWriter {
         return this;
     }
 
-    /** The remaining bytes without their length; the position of {@code value} stays. */
+    /** Writes the buffer's remaining bytes without a length prefix. The position of {@code value} does not change. */
     public ByteWriter putRaw(ByteBuffer value) {
         if (target == null) {
             counted += value.remaining();
@@ -139,18 +140,18 @@ public final class ByteWriter {
         return this;
     }
 
-    /** The length as a varint, then the bytes. */
+    /** Writes the length as a varint, followed by the bytes. */
     public ByteWriter putBytes(byte[] value) {
         return putVarint(value.length).putRaw(value);
     }
 
-    /** The length in two bytes, then UTF-8. */
+    /** Writes a two-byte length, followed by the text in UTF-8. */
     public ByteWriter putUtf8(String text) {
         byte[] utf8 = text.getBytes(UTF_8);
         return putShort(utf8.length).putRaw(utf8);
     }
 
-    /** The length in two bytes, then modified UTF-8, as {@link DataOutputStream#writeUTF} has it. */
+    /** Writes a two-byte length, followed by the text in modified UTF-8, like {@link DataOutputStream#writeUTF}. */
     public ByteWriter putText(String text) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(Short.BYTES + text.length());
         try {
@@ -161,12 +162,12 @@ public final class ByteWriter {
         return putRaw(bytes.toByteArray());
     }
 
-    /** Whether there is a text, then the text. */
+    /** Writes a presence flag, followed by the text if it is not null. */
     public ByteWriter putOptionalText(@Nullable String text) {
         return text == null ? putBoolean(false) : putBoolean(true).putText(text);
     }
 
-    /** Each element as {@code write} writes it, without their number. */
+    /** Writes each element with {@code write}. The number of elements is not written. */
     public <T> ByteWriter putEach(Iterable<T> elements, Consumer<T> write) {
         elements.forEach(write);
         return this;

@@ -1,13 +1,13 @@
 package io.elastickv.embedded.internal.codec;
 
 /**
- * Bytes that are no record of a version known here. In a shard's log this is fatal for the replica: the log is
- * checksummed, so the bytes are those that were proposed, and skipping them while another version of the library
- * applies them would let replicas diverge.
+ * Thrown when bytes are not a valid record of any version that this library can read. If the bytes come from a shard's
+ * log, the error is fatal for the replica. The log is checksummed, so the bytes are exactly those that were proposed.
+ * If this replica skipped an entry that another version of the library applies, the replicas would diverge.
  */
 public final class MalformedMessageException extends IllegalArgumentException {
 
-    /** Says what is wrong, without the data itself. */
+    /** Creates an exception. The message must describe the problem without quoting the data. */
     public MalformedMessageException(String message) {
         super(message);
     }

@@ -1,8 +1,11 @@
 package io.elastickv.embedded.internal.codec;
 
-/** Something that can be written as bytes. */
+/** A record that can be encoded as bytes. */
 public interface Writable {
 
-    /** Writes it. Called twice for one encoding, to count and to write: both calls must write the same. */
+    /**
+     * Writes this record. Encoding calls this method twice, first to count the bytes and then to write them. Both calls
+     * must produce the same bytes.
+     */
     void writeTo(ByteWriter out);
 }

@@ -1,6 +1,6 @@
 /**
- * The one way in which commands, messages and the catalog's records are written and read. A record says once how it is
- * written; its size is found by counting.
+ * The binary encoding shared by commands, messages and the catalog's records. A record defines its format in a single
+ * method, which is used both to compute the record's size and to write the record.
  */
 @NullMarked
 package io.elastickv.embedded.internal.codec;

@@ -3,22 +3,23 @@ package io.elastickv.embedded.internal.common;
 import io.elastickv.api.Bytes;
 
 /**
- * What a request to change the cluster came to.
+ * The outcome of a request to change the cluster.
  *
- * @param text the result if it is done, otherwise the reason; it changes while there is progress. May be empty
- * @param body more of the result, where the request has any
+ * @param text the result if the request is done, and otherwise the reason why it is not; the reason changes as the
+ *     request makes progress, and the text may be empty
+ * @param body additional result data, for requests that return any
  */
 public record Answer(State state, String text, Bytes body) {
 
-    /** What the asker is to make of it. */
+    /** The state of the request, which determines what the caller should do next. */
     public enum State {
-        /** It is so. */
+        /** The requested change is complete. */
         DONE,
-        /** Not yet; ask again. */
+        /** The change is not complete yet. The caller should send the request again. */
         LATER,
-        /** It cannot be; asking again does not help. */
+        /** The request was rejected, and retrying will not help. */
         REFUSED,
-        /** No leader has answered: it may have been done, or be done within seconds. */
+        /** No leader replied. The change may have been made, or may still be made within a few seconds. */
         NO_LEADER
     }
 

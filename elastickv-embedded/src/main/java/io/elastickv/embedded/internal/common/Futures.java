@@ -9,13 +9,16 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What {@link CompletableFuture} lacks. */
+/** Utility methods for {@link CompletableFuture}. */
 public final class Futures {
     private static final Logger LOG = LoggerFactory.getLogger(Futures.class);
 
     private Futures() {}
 
-    /** Ends a chain: what a consumer throws is logged instead of lost. */
+    /**
+     * Passes a future's value or failure to the matching consumer. An exception thrown by a consumer is logged instead
+     * of being lost.
+     */
     public static <T> void consume(CompletableFuture<T> future, Consumer<T> success, Consumer<Throwable> failure) {
         CompletableFuture<T> unused = future.whenComplete((value, thrown) -> {
             try {
@@ -25,17 +28,23 @@ public final class Futures {
                     failure.accept(cause(thrown));
                 }
             } catch (RuntimeException | Error e) {
-                LOG.error("a result could not be handled", e);
+                LOG.error("A callback threw an exception while handling the result of an asynchronous operation", e);
             }
         });
     }
 
-    /** For work that somebody else makes up for if it fails. */
+    /**
+     * Discards a future's result and logs a failure at debug level. Use this only for work whose failure another
+     * mechanism repairs.
+     */
     public static void ignore(CompletableFuture<?> future, String what) {
         consume(future, value -> {}, failure -> LOG.debug("{} has failed", what, failure));
     }
 
-    /** What {@code start} throws fails the future. */
+    /**
+     * Calls {@code start} and returns its future. If {@code start} throws a runtime exception, returns a failed future
+     * instead.
+     */
     public static <T> CompletableFuture<T> guarded(Supplier<CompletableFuture<T>> start) {
         try {
             return start.get();
@@ -44,14 +53,17 @@ public final class Futures {
         }
     }
 
-    /** Ends only when all have, also if one fails. */
+    /**
+     * Returns a future of all results. The returned future completes only after all the futures have completed, even if
+     * some of them fail.
+     */
     public static <T> CompletableFuture<List<T>> all(Stream<CompletableFuture<T>> futures) {
         List<CompletableFuture<T>> started = futures.toList();
         return CompletableFuture.allOf(started.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> started.stream().map(CompletableFuture::join).toList());
     }
 
-    /** Without the wrapper of a dependent stage. */
+    /** Returns the failure without the {@code CompletionException} that a dependent stage wraps around it. */
     public static Throwable cause(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }

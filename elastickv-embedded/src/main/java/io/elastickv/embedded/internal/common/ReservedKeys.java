@@ -9,9 +9,11 @@ import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /**
- * The keys that mean something to a shard (ADR 0029). Those of maps are ordinary ones, which it also keeps sorted.
- * System keys hold the state of watches, locks and transactions, and no caller sees them: {@code prefix, kind, "{", a
- * tag of the slot, "}", name, CRC32C}. The checksum leaves the other keys with that prefix to the callers.
+ * Defines the keys that a shard treats specially (ADR 0029). Map keys are ordinary keys that the shard also keeps in
+ * sorted order. System keys hold the state of watches, locks and transactions, and are hidden from applications.
+ *
+ * <p>A system key has the layout {@code prefix, kind, "{", slot tag, "}", name, CRC32C}. A key that has the prefix but
+ * no valid checksum is an ordinary key, so applications can still use keys that start with the prefix.
  */
 public final class ReservedKeys {
     public static final byte FEED = 'f';
@@ -29,7 +31,7 @@ public final class ReservedKeys {
 
     private ReservedKeys() {}
 
-    /** Found on first use. */
+    /** Holds a hash tag for each slot. The tags are computed on first use. */
     private static final class Tags {
         static final byte[][] OF_SLOT = new byte[KeySlot.COUNT][];
 
@@ -45,7 +47,10 @@ public final class ReservedKeys {
         }
     }
 
-    /** What the keys of a map begin with. Its name can neither end early nor be a hash tag. */
+    /**
+     * Returns the prefix of all keys of a map. The name is escaped so that it cannot end the prefix early or contain a
+     * hash tag.
+     */
     public static byte[] mapPrefix(String name) {
         return (MAP_TEXT + name.replace("%", "%25").replace(":", "%3A").replace("{", "%7B") + ":").getBytes(UTF_8);
     }
@@ -55,8 +60,9 @@ public final class ReservedKeys {
     }
 
     /**
-     * How many of these bytes name a group of keys: a whole {@link #mapPrefix}, or a {@link #systemPrefix}. 0 for none,
-     * and for changes, which are written all the time and seldom looked for.
+     * Returns the length of the prefix that identifies the key's group, which is a complete {@link #mapPrefix} or a
+     * {@link #systemPrefix}. Returns 0 if the key belongs to no group. Also returns 0 for change records, which are
+     * written constantly but rarely searched.
      */
     public static int groupLength(byte[] key) {
         if (startsWith(key, SYSTEM)) {

@@ -1,4 +1,4 @@
-/** Values that several layers exchange and none of them owns. */
+/** Value types and utilities that several layers share and that belong to no single layer. */
 @NullMarked
 package io.elastickv.embedded.internal.common;
 
