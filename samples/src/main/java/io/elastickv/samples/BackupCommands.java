@@ -11,12 +11,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Writes and restores backups of the whole cluster. */
+/** The client commands that export and import backups of the whole cluster. */
 final class BackupCommands {
 
     private BackupCommands() {}
 
-    /** How long a backup may take. */
+    /** The {@code --within} option, which limits the duration of an export or import. */
     private static final class Within {
 
         @Option(

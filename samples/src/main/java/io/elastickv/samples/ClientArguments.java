@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.TypeConversionException;
 
-/** How the client reads and writes durations, consistencies and keys. */
+/** Parses the client's duration and consistency arguments, and formats keys for output. */
 final class ClientArguments {
 
     private static final Pattern DURATION = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
@@ -20,7 +20,7 @@ final class ClientArguments {
 
     private ClientArguments() {}
 
-    /** Reads {@code 500ms}, {@code 10s}, {@code 2m}, {@code 1h}, {@code 7d}. */
+    /** Parses a duration such as {@code 500ms}, {@code 10s}, {@code 2m}, {@code 1h} or {@code 7d}. */
     static Duration duration(String text) {
         Matcher matcher = DURATION.matcher(text);
         if (!matcher.matches()) {
@@ -36,7 +36,7 @@ final class ClientArguments {
         };
     }
 
-    /** Reads {@code linearizable}, {@code local}, {@code stale=1s}. */
+    /** Parses {@code linearizable}, {@code local} or a staleness bound such as {@code stale=1s}. */
     static ReadConsistency consistency(String text) {
         if (text.equals("linearizable")) {
             return ReadConsistency.linearizable();
@@ -62,7 +62,10 @@ final class ClientArguments {
         return true;
     }
 
-    /** A key as one line of text: as UTF-8 if it is, with escapes for what would disturb a terminal. */
+    /**
+     * Formats a key as one line of text. A key that is valid UTF-8 is decoded, and bytes that would disturb a terminal
+     * are escaped.
+     */
     static String printable(Bytes key) {
         byte[] bytes = key.toByteArray();
         StringBuilder text = new StringBuilder();

@@ -21,14 +21,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The client's commands, for the shell's command line and for its own prompt. */
+/** The client's commands, which are available both as program arguments and at the interactive prompt. */
 final class ClientCommands {
 
     private static final int PAGE = 1_000;
 
     private ClientCommands() {}
 
-    /** A command line with {@code root} at the top and all commands below it. */
+    /** Returns a command line that has {@code root} as its top-level command and all client commands as subcommands. */
     static CommandLine commandLine(Object root, ClientSession session) {
         CommandLine line = new CommandLine(root)
                 .addSubcommand(new Put(session))

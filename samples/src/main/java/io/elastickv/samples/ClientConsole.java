@@ -22,8 +22,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /**
- * Reads commands: with a prompt, editing and a history (of this session) from a terminal, plainly from a pipe or a
- * file.
+ * Reads and runs commands from standard input. On a terminal, the console offers a prompt, line editing and a history
+ * of the current session. From a pipe or a file, the console reads plain lines.
  */
 final class ClientConsole {
 
@@ -51,7 +51,9 @@ final class ClientConsole {
             footer = "  help     Prints this; COMMAND --help says more.%n  exit     Leaves; so does the end of input.")
     private static final class Root {}
 
-    /** Reads until the end of the input or {@code exit}; returns the code of the last command. */
+    /**
+     * Runs commands until the input ends or the user enters {@code exit}. Returns the exit code of the last command.
+     */
     int run() {
         try (Terminal terminal = terminal()) {
             if (terminal == null) {
@@ -65,12 +67,12 @@ final class ClientConsole {
         return lastCode;
     }
 
-    /** The terminal that standard input is; null if it is none. */
+    /** Returns the terminal that is connected to standard input, or null if standard input is not a terminal. */
     private static @Nullable Terminal terminal() throws IOException {
         try {
             return TerminalBuilder.builder().system(true).dumb(false).build();
         } catch (IllegalStateException e) {
-            return null; // a pipe or a file
+            return null; // Standard input is a pipe or a file.
         }
     }
 
@@ -86,7 +88,7 @@ final class ClientConsole {
             try {
                 reading = run(reader.readLine(PROMPT));
             } catch (UserInterruptException e) {
-                // Ctrl-C gives the line up, as in a shell.
+                // Ctrl-C discards the current line, as in a shell.
             } catch (EndOfFileException e) {
                 reading = false;
             }
@@ -107,7 +109,7 @@ final class ClientConsole {
         }
     }
 
-    /** Runs one line; returns whether to go on. */
+    /** Runs one line and returns whether the console should continue. */
     private boolean run(String line) {
         if (line.isBlank() || line.stripLeading().startsWith("#")) {
             return true;

@@ -9,8 +9,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /**
- * Joins a cluster as a node without data and runs one command, or asks for commands. Results go to standard output,
- * errors in one line to standard error; the exit code tells them apart.
+ * The command-line client. It joins a cluster as a storageless node and either runs one command or reads commands
+ * interactively. Results are printed to standard output. An error is printed as one line to standard error, and the
+ * exit code identifies the kind of error.
  */
 @Command(
         name = "elastickv-client",

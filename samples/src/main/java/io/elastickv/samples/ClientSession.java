@@ -15,10 +15,12 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The client's node, which joins the cluster when it is first needed, and where output goes. Not thread-safe. */
+/**
+ * Holds the client's node and its output streams. The node joins the cluster when it is first needed. Not thread-safe.
+ */
 final class ClientSession implements AutoCloseable {
 
-    /** How to reach the cluster. */
+    /** The settings for connecting to the cluster. */
     record Settings(List<String> seeds, Duration timeout, String host, SecurityOptions security) {}
 
     private final Supplier<Settings> settings;
@@ -26,7 +28,10 @@ final class ClientSession implements AutoCloseable {
     private final PrintStream err;
     private @Nullable ElastickvNode node;
 
-    /** With settings that are asked for when the node starts, after the command line has been read. */
+    /**
+     * Creates a session. {@code settings} is called only when the settings are needed, which is after the command line
+     * has been parsed.
+     */
     ClientSession(Supplier<Settings> settings, PrintStream out, PrintStream err) {
         this.settings = settings;
         this.out = out;
@@ -54,15 +59,15 @@ final class ClientSession implements AutoCloseable {
     }
 
     /**
-     * The cluster, once its layout is known.
+     * Waits until the cluster's layout is known and returns the cluster view.
      *
-     * @throws UnavailableException if no member answered in time
+     * @throws UnavailableException if no member replied in time
      */
     ClusterView cluster() {
         return readyNode().cluster();
     }
 
-    /** Waits as {@link #cluster} does. */
+    /** Waits like {@link #cluster} and returns the administration interface. */
     ClusterAdmin admin() {
         return readyNode().admin();
     }

@@ -7,12 +7,15 @@ import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** What the command lines of the programs have in common. */
+/** The picocli configuration that the sample programs share. */
 final class CommandLines {
 
     private CommandLines() {}
 
-    /** Errors in one line, and enum values as people write them: {@code off-heap} for OFF_HEAP. */
+    /**
+     * Configures a command line to print each error on one line and to accept enum values in a form such as
+     * {@code off-heap} for {@code OFF_HEAP}.
+     */
     static CommandLine prepare(CommandLine line) {
         return line.registerConverter(Durability.class, choice(Durability.class))
                 .registerConverter(StorageEngine.class, choice(StorageEngine.class))
@@ -26,7 +29,9 @@ final class CommandLines {
                 });
     }
 
-    /** The message of {@code e} as far as it fits one line. */
+    /**
+     * Returns the exception's message joined into a single line, or the exception's class name if there is no message.
+     */
     static String firstLine(Throwable e) {
         String message = e.getMessage();
         if (message == null || message.isBlank()) {

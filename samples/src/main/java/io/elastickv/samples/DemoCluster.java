@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The nodes of this process, each with an adapter for Redis clients. {@link #close} may be called from any thread. */
+/** The demo's nodes in this process, each with a Redis adapter. {@link #close} may be called from any thread. */
 final class DemoCluster implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DemoCluster.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration READY_TIMEOUT = Duration.ofSeconds(10);
 
     private final DemoOptions options;
     private final Resources resources = new Resources();
@@ -31,10 +31,11 @@ final class DemoCluster implements AutoCloseable {
     }
 
     /**
-     * Starts everything and waits until it serves, however long that takes: the other members may be started later.
+     * Starts the nodes and their adapters, and waits until the nodes are ready. There is no timeout, because the other
+     * members may be started later.
      *
-     * @return where Redis clients find the nodes, {@code host:port} each
-     * @throws StartException if it cannot be
+     * @return the {@code host:port} address of each node's Redis adapter
+     * @throws StartException if a node or an adapter cannot start
      */
     List<String> start(List<NodeSettings> settings) {
         List<ElastickvNode> nodes = new ArrayList<>();
@@ -63,7 +64,10 @@ final class DemoCluster implements AutoCloseable {
         return directory;
     }
 
-    /** Holds the lock so that {@link #close} cannot remove a directory in which a node is just being started. */
+    /**
+     * Starts a node. The method is synchronized so that {@link #close} cannot remove the directory of a node that is
+     * starting.
+     */
     private synchronized ElastickvNode startNode(NodeSettings settings) {
         Path data = data(settings);
         ElastickvNode node;
@@ -110,15 +114,15 @@ final class DemoCluster implements AutoCloseable {
         while (true) {
             long startNanos = System.nanoTime();
             try {
-                node.awaitReady(PATIENCE);
+                node.awaitReady(READY_TIMEOUT);
                 return;
             } catch (UnavailableException e) {
                 String failed = failure.getNow(null);
                 if (failed != null) {
                     throw new StartException(failed, e);
                 }
-                // A node that failed before it had a listener answers at once, and will not become ready.
-                if (System.nanoTime() - startNanos < PATIENCE.toNanos()) {
+                // A node that failed before the listener was subscribed throws immediately and will never become ready.
+                if (System.nanoTime() - startNanos < READY_TIMEOUT.toNanos()) {
                     throw new StartException(rootMessage(e), e);
                 }
                 LOG.info("still waiting: {}", e.getMessage());
@@ -126,7 +130,7 @@ final class DemoCluster implements AutoCloseable {
         }
     }
 
-    /** Waits until a node has failed, normally for ever, and returns the reason. */
+    /** Blocks until a node fails, which normally never happens, and returns the reason. */
     String awaitFailure() {
         return failure.join();
     }
@@ -140,12 +144,13 @@ final class DemoCluster implements AutoCloseable {
     @Override
     public void close() {
         resources.close();
-        synchronized (this) { // a node that was being started is closed by now, and no other will be started
+        // Once this lock is held, any node that was starting has been closed, and no further node will start.
+        synchronized (this) {
             temporaryFiles.close();
         }
     }
 
-    /** For an end in which {@link #close} hangs. */
+    /** Removes the temporary directories. Called at shutdown if {@link #close} hangs. */
     void removeTemporaryFiles() {
         temporaryFiles.close();
     }

@@ -7,8 +7,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * Starts a cluster to play with: three nodes in this process, or one node of a cluster of several processes. Prints one
- * line to standard output when it serves; logs to standard error.
+ * Starts a demo cluster: either three nodes in this process, or one node of a multi-process cluster. Prints one line to
+ * standard output when the nodes are ready, and logs to standard error.
  */
 @Command(
         name = "elastickv-demo",
@@ -29,7 +29,10 @@ import picocli.CommandLine.Mixin;
         })
 public final class DemoMain implements Callable<Integer> {
 
-    /** What is left of the five seconds that a user should wait at most is for removing files. */
+    /**
+     * The time allowed for closing the nodes. Shutdown should take at most five seconds, and the last second is
+     * reserved for removing files.
+     */
     private static final long CLOSE_MILLIS = 4_000;
 
     private volatile boolean stopping;
@@ -37,7 +40,7 @@ public final class DemoMain implements Callable<Integer> {
     @Mixin
     private DemoOptions options = new DemoOptions();
 
-    /** Runs the demo until a signal or a failure ends it. */
+    /** Runs the demo until it receives a signal or a node fails. */
     public static void main(String[] args) {
         System.exit(commandLine(new DemoMain()).execute(args));
     }
@@ -46,7 +49,7 @@ public final class DemoMain implements Callable<Integer> {
         CommandLine root =
                 new CommandLine(command).addSubcommand(new HotSpotDemo()).addSubcommand(new ScalingDemo());
         return HotSpotDemo.prepare(root).setExecutionExceptionHandler((e, line, parsed) -> {
-            if (!command.stopping) { // otherwise it failed because it is being closed, which is no news
+            if (!command.stopping) { // A failure during shutdown is expected and is not reported.
                 line.getErr().println(line.getCommandName() + ": " + CommandLines.firstLine(e));
             }
             return ExitCode.FAILED;
@@ -60,7 +63,7 @@ public final class DemoMain implements Callable<Integer> {
             Runtime.getRuntime().addShutdownHook(new Thread(() -> closeInTime(cluster), "elastickv-demo-shutdown"));
             List<String> redis = cluster.start(nodes);
             if (stopping) {
-                return ExitCode.FAILED; // the signal decides the exit code
+                return ExitCode.FAILED; // The signal determines the exit code.
             }
             System.out.println("ready redis=" + String.join(",", redis));
             System.out.flush();
@@ -68,7 +71,7 @@ public final class DemoMain implements Callable<Integer> {
         }
     }
 
-    /** A process that was told to end must end, even if something in it hangs. */
+    /** Closes the cluster with a time limit, so that the process exits after a signal even if closing hangs. */
     private void closeInTime(DemoCluster cluster) {
         stopping = true;
         Thread closer = new Thread(cluster::close, "elastickv-demo-close");
@@ -80,7 +83,8 @@ public final class DemoMain implements Callable<Integer> {
             Thread.currentThread().interrupt();
         }
         if (closer.isAlive()) {
-            System.err.println("elastickv-demo: closing took more than " + CLOSE_MILLIS + " ms, gave up");
+            System.err.println(
+                    "elastickv-demo: closing took more than " + CLOSE_MILLIS + " ms; exiting without a clean shutdown");
             cluster.removeTemporaryFiles();
         }
     }

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The options of the demo, and what they mean. */
+/** The demo's command-line options, which this class converts to node settings. */
 final class DemoOptions {
 
     private static final int NODES = 3;
@@ -156,9 +156,9 @@ final class DemoOptions {
     private @Nullable StorageEngine storage;
 
     /**
-     * The nodes to start, checked against each other.
+     * Validates the options and returns the settings of the nodes to start.
      *
-     * @throws ParameterException naming the options that contradict each other or a value that cannot be
+     * @throws ParameterException if options conflict or a value is invalid; the message names the options
      */
     List<NodeSettings> nodes() {
         String forRedis = redisHost != null ? redisHost : bindHost != null ? bindHost : host;
@@ -180,7 +180,9 @@ final class DemoOptions {
         checkPort("--redis-port", redisPort, 0, count);
         if (host.equals(forRedis) && redisPort != 0 && Math.abs(port - redisPort) < count) {
             throw wrong("--port " + port + " and --redis-port " + redisPort + ": "
-                    + (count == 1 ? "they must differ" : count + " nodes need " + count + " ports from each on"));
+                    + (count == 1
+                            ? "they must differ"
+                            : "each starts a range of " + count + " ports, and the ranges must not overlap"));
         }
         if (single != null) {
             return List.of(new NodeSettings(single, host, port, seeds, join, forRedis, redisPort, data));
@@ -199,7 +201,7 @@ final class DemoOptions {
         return nodes;
     }
 
-    /** A builder with what all nodes have in common, for the one with this port. */
+    /** Returns a builder with the settings that all nodes share, for the node with the given port. */
     Elastickv builder(int nodePort) {
         Elastickv builder = Elastickv.builder()
                 .shards(shards)
@@ -220,7 +222,7 @@ final class DemoOptions {
         return password;
     }
 
-    /** Says who may use the Redis port. */
+    /** Applies the password, ACL and TLS options to a Redis adapter's builder. */
     RedisAdapter.Builder secure(RedisAdapter.Builder builder) {
         Optional.ofNullable(password()).ifPresent(builder::password);
         Optional.ofNullable(aclFile).ifPresent(builder::aclFile);
@@ -228,7 +230,7 @@ final class DemoOptions {
         return builder;
     }
 
-    /** {@code host:port}, with an IPv6 address in brackets. */
+    /** Formats an address as {@code host:port}, with brackets around an IPv6 address. */
     static String address(String host, int port) {
         return host.indexOf(':') >= 0 ? "[" + host + "]:" + port : host + ":" + port;
     }

@@ -1,20 +1,20 @@
 package io.elastickv.samples;
 
-/** What the programs tell the shell. */
+/** The exit codes of the sample programs. */
 final class ExitCode {
 
     static final int OK = 0;
-    /** The demo: it could not start, or a node has failed. */
+    /** The demo could not start, or one of its nodes failed. */
     static final int FAILED = 1;
-    /** The client: the key does not exist. */
+    /** The client did not find the key. */
     static final int NOT_FOUND = 1;
-    /** The command line or the request is wrong. */
+    /** The command line or the request is invalid. */
     static final int USAGE = 2;
     /** The operation was not applied. */
     static final int NOT_APPLIED = 3;
-    /** Whether the operation was applied is not known. */
+    /** The operation may or may not have been applied. */
     static final int UNKNOWN = 4;
-    /** A defect of the program. */
+    /** An unexpected error occurred, which indicates a bug. */
     static final int INTERNAL = 70;
 
     private ExitCode() {}

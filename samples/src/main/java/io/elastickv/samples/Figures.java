@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Figures as people read them. */
+/** Formats numbers and other values for human readers. */
 final class Figures {
 
     private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB"};
 
     private Figures() {}
 
-    /** A rate or a number: 0, 0.4, 12, 1.2k, 3.4M. */
+    /** Formats a rate or a count, for example as 0, 0.4, 12, 1.2k or 3.4M. */
     static String count(double value) {
         if (value < 0.05) {
             return "0";
@@ -32,7 +32,7 @@ final class Figures {
         return String.format(Locale.ROOT, "%.1fM", value / 1e6);
     }
 
-    /** A size: 0 B, 512 B, 1.5 MiB. */
+    /** Formats a size, for example as 0 B, 512 B or 1.5 MiB. */
     static String bytes(long bytes) {
         if (bytes == Long.MAX_VALUE) {
             return "?";
@@ -46,7 +46,7 @@ final class Figures {
         return String.format(Locale.ROOT, unit == 0 || value >= 99.5 ? "%.0f %s" : "%.1f %s", value, UNITS[unit]);
     }
 
-    /** A duration: 12 ms, 1.3 s, 75 s. */
+    /** Formats a duration, for example as 12 ms, 1.3 s or 75 s. */
     static String duration(Duration duration) {
         long millis = Math.max(0, duration.toMillis());
         if (millis < 1_000) {
@@ -55,19 +55,19 @@ final class Figures {
         return String.format(Locale.ROOT, millis < 10_000 ? "%.1f s" : "%.0f s", millis / 1e3);
     }
 
-    /** Slots: 0-99,200. */
+    /** Formats slot ranges, for example as 0-99,200. */
     static String slots(List<SlotRange> ranges) {
         return ranges.stream()
                 .map(range -> range.size() == 1 ? "" + range.first() : range.first() + "-" + range.last())
                 .collect(Collectors.joining(","));
     }
 
-    /** A constant as a word: {@code NO_LEADER} is "no leader". */
+    /** Formats an enum constant as lower-case words. For example, {@code NO_LEADER} becomes "no leader". */
     static String word(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }
 
-    /** Operations on the placement, the newest first. */
+    /** Returns a table of placement operations, newest first. */
     static TextTable operations(List<OperationInfo> operations, Instant now) {
         TextTable table = new TextTable("OPERATION", "AGO", "TOOK", "STATE", "WHAT", "BY", "WHY");
         for (int i = operations.size() - 1; i >= 0; i--) {

@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Option;
 
-/** Prints a row of the heat map each second, and the operations as they begin and end. */
+/** Prints one row of a heat map each second, and reports placement operations as they start and finish. */
 @Command(
         name = "heat",
         mixinStandardHelpOptions = true,
@@ -28,7 +28,10 @@ final class HeatCommand implements Callable<Integer> {
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss");
     private static final int HEADING_EVERY = 20;
-    /** A column with fewer operations per second is not shown as hot, even if all others have none. */
+    /**
+     * The minimum load, in operations per second, at which a column gets the hottest color, even if all other columns
+     * are idle.
+     */
     private static final double LEAST_HOT = 100;
 
     private final ClientSession session;
@@ -65,12 +68,12 @@ final class HeatCommand implements Callable<Integer> {
         ClusterView cluster = session.cluster();
         boolean colours = !plain && Help.Ansi.AUTO.enabled();
         HeatHistory history = new HeatHistory(columns);
-        Set<String> told = new HashSet<>();
-        cluster.operations().forEach(operation -> told.add(operation.id() + " " + operation.outcome()));
+        Set<String> reported = new HashSet<>();
+        cluster.operations().forEach(operation -> reported.add(operation.id() + " " + operation.outcome()));
         String heading = "";
         long endNanos = System.nanoTime() + length.toNanos();
         for (long next = System.nanoTime(); next - endNanos < 0; next += 1_000_000_000L) {
-            tell(cluster, told);
+            reportOperations(cluster, reported);
             List<ShardInfo> shards = cluster.shards();
             String shardLine = HeatText.shards(shards, columns);
             if (!shardLine.equals(heading) || history.rows().size() % HEADING_EVERY == 0) {
@@ -99,9 +102,9 @@ final class HeatCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private void tell(ClusterView cluster, Set<String> told) {
+    private void reportOperations(ClusterView cluster, Set<String> reported) {
         for (OperationInfo operation : cluster.operations()) {
-            if (told.add(operation.id() + " " + operation.outcome())) {
+            if (reported.add(operation.id() + " " + operation.outcome())) {
                 session.out()
                         .println("         " + (operation.isRunning() ? "begins " : "ended ") + operation.id() + ": "
                                 + operation.what()

@@ -4,10 +4,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The loads of slots over time: a row per moment, a column per so many adjacent slots. Not thread-safe. */
+/**
+ * The load on the slots over time. Each row is one sample, and each column covers a range of adjacent slots. Not
+ * thread-safe.
+ */
 final class HeatHistory {
 
-    /** One moment; the loads are operations per second of a column's slots together. */
+    /** One sample. Each load is the total number of operations per second on the slots of a column. */
     record Row(Instant time, double[] loads) {}
 
     private final int columns;
@@ -17,7 +20,7 @@ final class HeatHistory {
         this.columns = columns;
     }
 
-    /** Adds a moment; {@code slotLoads} has a figure per slot. */
+    /** Adds a sample. {@code slotLoads} has one value per slot. */
     Row add(Instant time, double[] slotLoads) {
         double[] sums = new double[columns];
         for (int slot = 0; slot < slotLoads.length; slot++) {
@@ -32,12 +35,12 @@ final class HeatHistory {
         return columns;
     }
 
-    /** In the order in which they were added. */
+    /** Returns the rows in the order in which they were added. */
     List<Row> rows() {
         return rows;
     }
 
-    /** The largest load of any column at any moment. */
+    /** Returns the highest load of any column in any row. */
     double most() {
         double most = 0;
         for (Row row : rows) {
@@ -49,8 +52,8 @@ final class HeatHistory {
     }
 
     /**
-     * How hot something is between 0 and 1: logarithmic over three decades below the hottest, so that a tenth of the
-     * load still shows.
+     * Maps a load to a heat between 0 and 1. The scale is logarithmic and covers three orders of magnitude below
+     * {@code most}, so that a tenth of the highest load is still clearly visible.
      */
     static double heat(double load, double most) {
         if (load <= 0 || most <= 0) {

@@ -5,10 +5,10 @@ import io.elastickv.api.ShardInfo;
 import java.util.Arrays;
 import java.util.List;
 
-/** A row of a heat map in a terminal: background colours of the 256 that nearly all have, or characters. */
+/** Renders heat map rows for a terminal, using either characters or the widely supported 256-color palette. */
 final class HeatText {
 
-    /** From cold to hot: dark blue, violet, red, orange, yellow, white. */
+    /** The background colors from cold to hot: dark blue, violet, red, orange, yellow, white. */
     private static final int[] COLOURS = {17, 18, 54, 90, 126, 161, 196, 202, 208, 214, 220, 226, 229, 231};
 
     private static final String SHADES = ".:-=+*oO#%@";
@@ -16,7 +16,7 @@ final class HeatText {
 
     private HeatText() {}
 
-    /** The loads of one moment, in terms of {@code most}. */
+    /** Renders one sample, scaling its loads relative to {@code most}. */
     static String row(double[] loads, double most, boolean colours) {
         StringBuilder text = new StringBuilder();
         int present = -1;
@@ -40,7 +40,7 @@ final class HeatText {
         return Math.min(steps - 1, (int) (heat * steps));
     }
 
-    /** Where shards begin: their numbers above their first columns, as far as there is room. */
+    /** Returns a heading that marks the first column of each shard, followed by the shard's ID where there is room. */
     static String shards(List<ShardInfo> shards, int columns) {
         char[] line = new char[columns];
         Arrays.fill(line, ' ');

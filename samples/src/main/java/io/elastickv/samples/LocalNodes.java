@@ -17,10 +17,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes of one cluster in this process, in a temporary directory; more can join and leave. Thread-safe. */
+/**
+ * Runs the nodes of one cluster in this process, with their data in a temporary directory. Nodes can be added and
+ * removed. Thread-safe.
+ */
 final class LocalNodes implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
     private static final String HOST = "127.0.0.1";
 
     private final int firstPort;
@@ -29,7 +32,7 @@ final class LocalNodes implements AutoCloseable {
     private final TemporaryDirectory directory = TemporaryDirectory.create("elastickv-sample-");
     private final Map<String, ElastickvNode> nodes = new ConcurrentSkipListMap<>();
     private final Map<String, Integer> ports = new ConcurrentHashMap<>();
-    private int made;
+    private int nodeCount;
     private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
     private @Nullable ScalingPolicy policy;
     private @Nullable NodeProvisioner provisioner;
@@ -40,18 +43,18 @@ final class LocalNodes implements AutoCloseable {
         this.storage = storage;
     }
 
-    /** The nodes made from now on say when there should be more or fewer of them. */
+    /** Sets the scaling policy and the provisioner for the nodes that are started later. */
     synchronized void scaling(ScalingPolicy when, NodeProvisioner how) {
         policy = when;
         provisioner = how;
     }
 
-    /** When the nodes made from now on spread load. */
+    /** Sets the load spreading mode for the nodes that are started later. */
     synchronized void spreadLoad(LoadSpreading when) {
         spreading = when;
     }
 
-    /** Forms a cluster of so many nodes, n1 and so on. */
+    /** Forms a cluster of {@code count} nodes, named n1, n2 and so on. */
     synchronized void form(int count) {
         List<String> seeds = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -61,21 +64,21 @@ final class LocalNodes implements AutoCloseable {
             String name = nextName();
             start(name, builder(name).seeds(seeds));
         }
-        nodes.values().forEach(node -> node.awaitReady(PATIENCE));
+        nodes.values().forEach(node -> node.awaitReady(READY_TIMEOUT));
     }
 
-    /** Starts another node, which joins; returns its name once it takes part. */
+    /** Starts a node that joins the cluster, waits until the node is ready and returns its name. */
     synchronized String add() {
         List<String> known = nodes.keySet().stream()
                 .map(name -> HOST + ":" + ports.get(name))
                 .toList();
         String name = nextName();
         ElastickvNode node = start(name, builder(name).join(known));
-        node.awaitReady(PATIENCE);
+        node.awaitReady(READY_TIMEOUT);
         return name;
     }
 
-    /** Stops a node, which has been drained. */
+    /** Stops a node that has been drained. */
     synchronized void remove(String name) {
         ElastickvNode node = nodes.remove(name);
         if (node != null) {
@@ -83,7 +86,7 @@ final class LocalNodes implements AutoCloseable {
         }
     }
 
-    /** A node without data that knows the cluster; the caller closes it. */
+    /** Starts a storageless node that is connected to the cluster. The caller must close the node. */
     synchronized ElastickvNode client() {
         ElastickvNode client = Elastickv.builder()
                 .name("client")
@@ -93,17 +96,17 @@ final class LocalNodes implements AutoCloseable {
                         .toList())
                 .storageless()
                 .start();
-        client.awaitReady(PATIENCE);
+        client.awaitReady(READY_TIMEOUT);
         return client;
     }
 
     private String nextName() {
-        made++;
-        return "n" + made;
+        nodeCount++;
+        return "n" + nodeCount;
     }
 
     private Elastickv builder(String name) {
-        int port = firstPort + made - 1;
+        int port = firstPort + nodeCount - 1;
         ports.put(name, port);
         Path data = directory.path().resolve(name);
         Elastickv builder = Elastickv.builder()
@@ -127,17 +130,17 @@ final class LocalNodes implements AutoCloseable {
         return node;
     }
 
-    /** The names of those that run, in order. */
+    /** Returns the sorted names of the running nodes. */
     List<String> names() {
         return List.copyOf(nodes.keySet());
     }
 
-    /** One that runs. */
+    /** Returns one of the running nodes. */
     ElastickvNode any() {
         return nodes.values().iterator().next();
     }
 
-    /** The stores of all that run. */
+    /** Returns the stores of all running nodes. */
     List<AsyncKeyValueStore> stores() {
         return nodes.values().stream().map(ElastickvNode::asyncStore).toList();
     }

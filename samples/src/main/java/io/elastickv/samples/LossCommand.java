@@ -10,7 +10,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The way out when a majority is lost: says what it costs, and does it only if that is accepted. */
+/**
+ * Recovers shards that have lost their quorum. The command reports the possible data loss, and changes the cluster only
+ * if the operator accepts that loss.
+ */
 @Command(
         name = "go-on-without",
         mixinStandardHelpOptions = true,

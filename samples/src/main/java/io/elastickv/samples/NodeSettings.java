@@ -5,16 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What distinguishes one node of the demo from another.
+ * The settings that differ between the nodes of the demo.
  *
- * @param name its name
- * @param host where other nodes reach it
- * @param port its cluster port
- * @param seeds the addresses of all initial members, its own among them; empty for a cluster of one
- * @param join addresses of members of the cluster that it joins, instead of seeds
- * @param redisHost where Redis clients reach it
- * @param redisPort the port for them; 0 takes a free one
- * @param data its directory; null for a temporary one
+ * @param name the node's name
+ * @param host the host at which other nodes reach this node
+ * @param port the node's cluster port
+ * @param seeds the addresses of all initial members, including this node; empty for a single-node cluster
+ * @param join the addresses of members of an existing cluster to join, used instead of {@code seeds}
+ * @param redisHost the host at which Redis clients reach the node
+ * @param redisPort the port for Redis clients, or 0 to choose a free port
+ * @param data the data directory, or null to use a temporary directory
  */
 record NodeSettings(
         String name,

@@ -10,7 +10,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The client's commands that look at, and change, what is done to the placement. */
+/** The client commands that inspect and change the placement of shards. */
 final class PlacementCommands {
 
     private PlacementCommands() {}
@@ -186,7 +186,7 @@ final class PlacementCommands {
         }
     }
 
-    /** What {@code rebalance} can be told. */
+    /** The arguments that {@code rebalance} accepts. */
     enum Rebalancing {
         ON(Automation.ALL),
         REPAIRS(Automation.REPAIRS),

@@ -10,7 +10,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** What a script that restarts one node after the other has to know. */
+/** Waits until a node is ready or safe to stop, for scripts that perform a rolling restart. */
 @Command(
         name = "ready",
         mixinStandardHelpOptions = true,
@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
                 + " with --to-stop, until it may stop.")
 final class ReadyCommand implements Callable<Integer> {
 
-    /** Longer than the heartbeats of a leader are apart. */
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    /** The timeout of one readiness check, which is longer than a leader's heartbeat interval. */
+    private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(1);
 
     private static final long PAUSE_MILLIS = 100;
 
@@ -42,14 +42,14 @@ final class ReadyCommand implements Callable<Integer> {
     public Integer call() throws InterruptedException {
         long deadlineNanos = System.nanoTime() + waiting.atMost().toNanos();
         while (true) {
-            Readiness readiness = session.cluster().readiness(node, LOOK);
-            List<String> hindrances = toStop ? readiness.needed() : readiness.missing();
-            if (hindrances.isEmpty()) {
+            Readiness readiness = session.cluster().readiness(node, CHECK_TIMEOUT);
+            List<String> blockers = toStop ? readiness.needed() : readiness.missing();
+            if (blockers.isEmpty()) {
                 session.out().println(toStop ? node + " may stop" : node + " is ready");
                 return ExitCode.OK;
             }
             if (System.nanoTime() - deadlineNanos >= 0) {
-                hindrances.forEach(session.err()::println);
+                blockers.forEach(session.err()::println);
                 return ExitCode.NOT_APPLIED;
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);

@@ -13,7 +13,10 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Looks at a cluster once a second while a load runs, for a report. For one thread, but for {@link #mark}. */
+/**
+ * Samples a cluster once per second while a load runs, and collects the samples in a report. Only {@link #mark} is
+ * thread-safe.
+ */
 final class Recorder {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -28,17 +31,21 @@ final class Recorder {
     private long nextNanos = System.nanoTime();
 
     /**
-     * A recorder.
+     * Creates a recorder.
      *
-     * @param cluster asked each time: the node that was asked before may have gone
-     * @param headings of the report's table
+     * @param cluster supplies the cluster view for each sample, because the node used for the previous sample may have
+     *     stopped
+     * @param headings the column headings of the report's table
      */
     Recorder(Supplier<ClusterView> cluster, String title, String... headings) {
         this.cluster = cluster;
         this.report = new HotspotReport(title, heat, headings);
     }
 
-    /** Waits for the end of the present second and looks at what it was; the load's counts from before it are given. */
+    /**
+     * Waits until the current one-second interval ends and records a sample. {@code before} holds the load's counts at
+     * the start of the interval.
+     */
     void second(Storm storm, Storm.Counts before) throws InterruptedException {
         nextNanos = Math.max(nextNanos + 1_000_000_000L, System.nanoTime() + 1_000_000L);
         long wait = nextNanos - System.nanoTime();
@@ -56,7 +63,7 @@ final class Recorder {
                 hottest = Math.max(hottest, node.load());
             }
         } catch (ElastickvException e) {
-            hottest = Double.NaN; // the catalog has no leader just now: this second has no row
+            hottest = Double.NaN; // The catalog currently has no leader, so this sample has no load data.
         }
         for (OperationInfo operation : view.operations()) {
             if (!operation.started().isBefore(begin)) {
@@ -65,22 +72,22 @@ final class Recorder {
         }
     }
 
-    /** Something was done that the report shall tell. Any thread. */
+    /** Adds an annotation to the report at the current time. May be called from any thread. */
     void mark(String text) {
         report.mark(Instant.now(), text);
     }
 
-    /** The load of the node with most to do, in terms of the mean; not a number if nobody knows. */
+    /** Returns the load of the busiest node as a multiple of the mean, or NaN if the loads are unknown. */
     double hottest() {
         return hottest;
     }
 
-    /** The operations since the beginning, by number. */
+    /** Returns the placement operations since recording began, ordered by ID. */
     List<OperationInfo> operations() {
         return List.copyOf(operations.values());
     }
 
-    /** The report, with all that was seen. */
+    /** Returns the report with everything recorded so far. */
     HotspotReport report() {
         report.operations(operations());
         return report;

@@ -5,7 +5,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** The client's commands that change where a shard's replicas are. */
+/** The client commands that add and remove replicas of a shard. */
 final class ReplicaCommands {
 
     private ReplicaCommands() {}

@@ -6,7 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Things to close, last in first out. Closing is idempotent; what is added afterwards is closed at once. Thread-safe.
+ * Closes resources in the reverse of the order in which they were added. Closing is idempotent, and a resource that is
+ * added after closing is closed immediately. Thread-safe.
  */
 final class Resources implements AutoCloseable {
 
@@ -15,7 +16,7 @@ final class Resources implements AutoCloseable {
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
     private boolean closed;
 
-    /** Takes {@code resource} over. */
+    /** Takes ownership of {@code resource} and returns it. */
     <T extends AutoCloseable> T add(T resource) {
         synchronized (this) {
             if (!closed) {
@@ -28,9 +29,9 @@ final class Resources implements AutoCloseable {
     }
 
     /**
-     * Returns if this is not closed.
+     * Checks that this object has not been closed.
      *
-     * @throws IllegalStateException if it is
+     * @throws IllegalStateException if this object has been closed
      */
     synchronized void requireOpen() {
         if (closed) {
@@ -57,7 +58,7 @@ final class Resources implements AutoCloseable {
         try {
             resource.close();
         } catch (Exception e) {
-            LOG.warn("{} did not close", resource.getClass().getSimpleName(), e);
+            LOG.warn("Failed to close {}", resource.getClass().getSimpleName(), e);
         }
     }
 }

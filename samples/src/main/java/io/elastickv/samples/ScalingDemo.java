@@ -27,8 +27,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A load that doubles and halves, and a cluster that follows it: nodes are started in this process and join when each
- * has too much to do, and are drained and stopped when all have too little. No request fails.
+ * Demonstrates automatic scaling under a load that first doubles and then halves. When the nodes are overloaded, new
+ * nodes start in this process and join the cluster. When the nodes are underused, some are drained and stopped. No
+ * request fails in the process.
  */
 @Command(
         name = "scaling",
@@ -123,7 +124,10 @@ public final class ScalingDemo implements Callable<Integer> {
         }
     }
 
-    /** The first load is to be enough for three nodes, twice as much for five. The times are those of a short demo. */
+    /**
+     * Returns a policy under which the initial load needs three nodes and the doubled load needs five. The policy's
+     * delays are shortened for the demo.
+     */
     private ScalingPolicy policy() {
         return ScalingPolicy.of(rate * 0.7, LEAST_NODES, MOST_NODES)
                 .withTargetUtilisation(0.6)
@@ -141,7 +145,8 @@ public final class ScalingDemo implements Callable<Integer> {
         pacer.start();
         try {
             wantedRate.set(rate);
-            for (int second = 0; second < WARM_SECONDS; second++) { // writing the keys was a load as well
+            // Wait until the load caused by writing the keys has faded.
+            for (int second = 0; second < WARM_SECONDS; second++) {
                 recorder.second(storm, storm.counts());
             }
             for (int factor : new int[] {1, 2, 1}) {
@@ -180,7 +185,7 @@ public final class ScalingDemo implements Callable<Integer> {
         return ended && storm.failed() == 0 ? ExitCode.OK : ExitCode.FAILED;
     }
 
-    /** How many operations of each kind there were. */
+    /** Returns a summary that counts the operations by kind and outcome. */
     static String kinds(List<OperationInfo> operations) {
         Map<String, Integer> counts = new TreeMap<>();
         for (OperationInfo operation : operations) {
@@ -189,7 +194,7 @@ public final class ScalingDemo implements Callable<Integer> {
         return operations.size() + " operations: " + counts;
     }
 
-    /** Starts as many operations as are due, every few milliseconds. */
+    /** Every few milliseconds, starts the operations that are due at the target rate. */
     private void pace(Storm storm) {
         SplittableRandom random = new SplittableRandom(11);
         long lastNanos = System.nanoTime();
@@ -209,7 +214,7 @@ public final class ScalingDemo implements Callable<Integer> {
         }
     }
 
-    /** Starts and stops nodes in this process, one after the other, on a thread of its own. */
+    /** A provisioner that starts and stops nodes in this process, one at a time, on its own thread. */
     private static final class InProcess implements NodeProvisioner, AutoCloseable {
 
         private final LocalNodes nodes;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** How the demo and the client prove to other nodes that they belong to the cluster. */
+/** The options with which the demo and the client authenticate themselves to other nodes. */
 final class SecurityOptions {
     @Option(
             names = "--secret",

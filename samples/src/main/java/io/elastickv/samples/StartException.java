@@ -2,7 +2,7 @@ package io.elastickv.samples;
 
 import org.jspecify.annotations.Nullable;
 
-/** The program cannot start or go on. The message is one line for its user and says what to do. */
+/** Thrown when a program cannot start or continue. The message is a single line that tells the user what to do. */
 final class StartException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Prints nodes, shards and operations, with what each has to do. */
+/** Prints the nodes and shards with their loads, and the recent placement operations. */
 @Command(
         name = "status",
         mixinStandardHelpOptions = true,
@@ -80,7 +80,7 @@ final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    /** All that are running, and the last ones that are not. */
+    /** Returns all running operations and the last {@code ended} finished operations. */
     static List<OperationInfo> shown(List<OperationInfo> all, int ended) {
         long left = all.stream().filter(operation -> !operation.isRunning()).count() - ended;
         List<OperationInfo> shown = new ArrayList<>();

@@ -16,28 +16,28 @@ import java.util.function.BiFunction;
 import java.util.function.IntPredicate;
 
 /**
- * A load on chosen keys: so many operations are always outstanding, each followed by the next as soon as it ends.
- * Counts what it did and how long it took. Thread-safe.
+ * Generates load on a set of keys and records throughput and latency. In closed-loop mode, a fixed number of operations
+ * is in flight, and each completed operation starts the next. Thread-safe.
  */
 final class Storm {
 
     private static final int VALUE_BYTES = 100;
-    /** Latencies are counted in steps of 2 to the power of a quarter from a microsecond on. */
+    /** The number of latency buckets. The buckets start at one microsecond and grow by a factor of 2^(1/4). */
     private static final int STEPS = 140;
 
-    /** Which of the keys the next operation is on. */
+    /** Chooses the index of the key for the next operation. */
     interface Choice {
         int next(SplittableRandom random);
     }
 
     /**
-     * What was done in a span of time.
+     * The results for a time interval.
      *
-     * @param opsPerSecond operations that succeeded
-     * @param p50Millis how long half of them took at most
-     * @param p99Millis how long 99 % of them took at most
-     * @param maxMillis how long all of them took at most
-     * @param failed operations that failed
+     * @param opsPerSecond the rate of successful operations
+     * @param p50Millis the median latency of successful operations
+     * @param p99Millis the 99th percentile of their latency
+     * @param maxMillis their maximum latency
+     * @param failed the number of failed operations
      */
     record Span(double opsPerSecond, double p50Millis, double p99Millis, double maxMillis, long failed) {}
 
@@ -53,10 +53,10 @@ final class Storm {
     private final AtomicLong started = new AtomicLong();
 
     /**
-     * A load that does nothing yet.
+     * Creates a load generator without starting it.
      *
-     * @param stores take turns
-     * @param reads which part of the operations read, 0 to 1
+     * @param stores the stores over which the operations are spread
+     * @param reads the fraction of operations that are reads, from 0 to 1
      */
     Storm(List<AsyncKeyValueStore> stores, Bytes[] keys, Choice choice, double reads) {
         this.stores = List.copyOf(stores);
@@ -68,7 +68,7 @@ final class Storm {
         this.value = Bytes.copyOf(bytes);
     }
 
-    /** So many keys in wanted slots. */
+    /** Returns {@code count} keys whose slots match the predicate. */
     static Bytes[] keysIn(IntPredicate slots, int count) {
         List<Bytes> found = new ArrayList<>(count);
         for (long i = 0; found.size() < count; i++) {
@@ -80,7 +80,7 @@ final class Storm {
         return found.toArray(new Bytes[0]);
     }
 
-    /** So many keys in one slot, by their common hash tag. */
+    /** Returns {@code count} keys that share a hash tag and therefore all belong to the given slot. */
     static Bytes[] keysOfOneSlot(int slot, int count) {
         String tag = "";
         for (long i = 0; tag.isEmpty(); i++) {
@@ -95,12 +95,12 @@ final class Storm {
         return keys;
     }
 
-    /** Each key as often as any other. */
+    /** Returns a choice that picks all keys with equal probability. */
     static Choice uniform(int keys) {
         return random -> random.nextInt(keys);
     }
 
-    /** Key number n with a probability in proportion to 1/n^exponent: Zipf's law. */
+    /** Returns a choice that follows Zipf's law: the probability of key n is proportional to 1/n^exponent. */
     static Choice zipf(int keys, double exponent) {
         double[] sums = new double[keys];
         double sum = 0;
@@ -115,12 +115,15 @@ final class Storm {
         };
     }
 
-    /** Any of the first keys in this part of the operations, any of the others in the rest. */
+    /**
+     * Returns a choice that sends the fraction {@code part} of the operations to the first {@code first} keys, and the
+     * rest to the other keys.
+     */
     static Choice partly(double part, int first, int all) {
         return random -> random.nextDouble() < part ? random.nextInt(first) : first + random.nextInt(all - first);
     }
 
-    /** Keeps so many operations outstanding from now on; 0 ends the load. */
+    /** Keeps {@code count} operations in flight from now on. A count of 0 stops the load. */
     void outstanding(int count) {
         wanted.set(count);
         while (true) {
@@ -134,7 +137,7 @@ final class Storm {
         }
     }
 
-    /** Waits until nothing is outstanding; whether that was so in time. After {@code outstanding(0)}. */
+    /** Waits until no operation is in flight, and returns false on timeout. Call {@code outstanding(0)} first. */
     boolean awaitEnd(long millis) throws InterruptedException {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         while (running.get() > 0 && System.nanoTime() - end < 0) {
@@ -156,8 +159,8 @@ final class Storm {
     }
 
     /**
-     * Starts so many operations, whatever becomes of those before: an open load, as people make it who do not wait for
-     * each other.
+     * Starts {@code count} operations without waiting for earlier operations. This produces an open-loop load, like
+     * that of independent users.
      */
     void start(int count, SplittableRandom random) {
         for (int i = 0; i < count; i++) {
@@ -176,7 +179,7 @@ final class Storm {
         } catch (RuntimeException e) {
             operation = CompletableFuture.failedFuture(e);
         }
-        // Asynchronously: one that ends at once must not deepen the stack.
+        // Continue asynchronously, so that operations that complete immediately do not grow the stack.
         CompletableFuture<?> unused = operation.whenCompleteAsync((result, failure) -> {
             if (failure == null) {
                 latencies.incrementAndGet(step(System.nanoTime() - startNanos));
@@ -208,12 +211,12 @@ final class Storm {
         }
     }
 
-    /** How many operations have failed so far. */
+    /** Returns the number of operations that have failed so far. */
     long failed() {
         return failed.get();
     }
 
-    /** The counts so far, to be compared with later ones. */
+    /** Returns a snapshot of the counters, for comparison with a later snapshot. */
     Counts counts() {
         long[] now = new long[STEPS];
         for (int i = 0; i < STEPS; i++) {
@@ -222,7 +225,7 @@ final class Storm {
         return new Counts(now, failed.get(), System.nanoTime());
     }
 
-    /** Counts at a moment. */
+    /** A snapshot of the counters. */
     static final class Counts {
 
         private final long[] latencies;
@@ -235,7 +238,7 @@ final class Storm {
             this.nanos = nanos;
         }
 
-        /** What was done from then to {@code later}. */
+        /** Returns the results for the interval from this snapshot to {@code later}. */
         Span until(Counts later) {
             long[] between = new long[STEPS];
             long count = 0;
@@ -272,7 +275,7 @@ final class Storm {
         return Math.min(STEPS - 1, (int) (4 * Math.log(micros) / Math.log(2)));
     }
 
-    /** The upper bound of a step. */
+    /** Returns the upper bound of a latency bucket in milliseconds. */
     static double millis(int step) {
         return Math.pow(2, (step + 1) / 4.0) / 1e3;
     }

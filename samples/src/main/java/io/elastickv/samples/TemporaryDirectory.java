@@ -10,7 +10,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
-/** A directory that is removed, with all that is in it, when this is closed. */
+/** A directory that is deleted with all its contents when this object is closed. */
 final class TemporaryDirectory implements AutoCloseable {
 
     private final Path path;
@@ -20,15 +20,16 @@ final class TemporaryDirectory implements AutoCloseable {
     }
 
     /**
-     * Makes a new one where the JVM puts temporary files.
+     * Creates a new directory in the JVM's directory for temporary files.
      *
-     * @throws StartException if it cannot be made
+     * @throws StartException if the directory cannot be created
      */
     static TemporaryDirectory create(String prefix) {
         try {
             return new TemporaryDirectory(Files.createTempDirectory(prefix));
         } catch (IOException e) {
-            throw new StartException("no temporary directory can be made (" + e + "); name a directory with --data", e);
+            throw new StartException(
+                    "cannot create a temporary directory (" + e + "); specify a directory with --data", e);
         }
     }
 
@@ -49,7 +50,7 @@ final class TemporaryDirectory implements AutoCloseable {
                 @Override
                 public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
                     if (e instanceof NoSuchFileException) {
-                        return FileVisitResult.CONTINUE; // it went by itself
+                        return FileVisitResult.CONTINUE; // The file has already been deleted.
                     }
                     throw e;
                 }
@@ -61,7 +62,7 @@ final class TemporaryDirectory implements AutoCloseable {
                 }
             });
         } catch (IOException e) {
-            throw new UncheckedIOException("temporary directory " + path + ": cannot be removed", e);
+            throw new UncheckedIOException("cannot remove the temporary directory " + path, e);
         }
     }
 }

@@ -3,7 +3,7 @@ package io.elastickv.samples;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Rows of text in columns as wide as needed. Not thread-safe. */
+/** Formats rows of text as a table whose columns are as wide as their contents. Not thread-safe. */
 final class TextTable {
 
     private static final String GAP = "  ";
@@ -21,7 +21,7 @@ final class TextTable {
         rows.add(cells);
     }
 
-    /** The table, each row ended by a line break. */
+    /** Returns the formatted table, with a line break after each row. */
     @Override
     public String toString() {
         int[] widths = new int[rows.get(0).length];

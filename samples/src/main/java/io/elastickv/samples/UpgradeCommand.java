@@ -6,7 +6,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Shows and holds the cluster's version. */
+/** Shows the cluster version, and holds or resumes the activation of a newer version. */
 @Command(
         name = "upgrade",
         mixinStandardHelpOptions = true,

@@ -2,7 +2,7 @@ package io.elastickv.samples;
 
 import picocli.CommandLine.IVersionProvider;
 
-/** The version that the build wrote into the jar. */
+/** Provides the version from the jar's manifest for {@code --version}. */
 final class Versions implements IVersionProvider {
 
     @Override

@@ -3,7 +3,7 @@ package io.elastickv.samples;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
-/** The option of commands that wait for what they asked the cluster for. */
+/** The {@code --wait} option of commands that wait for a cluster operation to finish. */
 final class Waiting {
 
     @Option(
@@ -13,7 +13,7 @@ final class Waiting {
             description = "Gives up waiting after; what has begun goes on. Default: ${DEFAULT-VALUE}")
     private Duration wait = Duration.ofSeconds(60);
 
-    /** How long to wait. */
+    /** Returns the maximum time to wait. */
     Duration atMost() {
         return wait;
     }

@@ -277,9 +277,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                                 return;
                             }
                             LOG.warn(
-                                    "Redis client {} has not read its replies for {}, so its connection was closed. If the "
-                                            + "replies to a pipeline exceed {} bytes, read them while sending the pipeline, or increase"
-                                            + " maxUnreadBytes.",
+                                    "Redis client {} has not read its replies for {}, so its connection was"
+                                            + " closed. If the replies to a pipeline exceed {} bytes, read them"
+                                            + " while sending the pipeline, or increase maxUnreadBytes.",
                                     Objects.requireNonNull(session).remoteAddress(),
                                     server.readPatience(),
                                     server.maxUnreadBytes());

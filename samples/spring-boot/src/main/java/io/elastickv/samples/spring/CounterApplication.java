@@ -8,7 +8,10 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Each request counts exactly once, whichever instance takes it. */
+/**
+ * A web application with shared counters. Each request is counted exactly once, regardless of which instance handles
+ * it.
+ */
 @SpringBootApplication
 @RestController
 public class CounterApplication {
