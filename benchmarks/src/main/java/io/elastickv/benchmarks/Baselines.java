@@ -16,7 +16,10 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
-/** What this machine needs for the two things that a replicated, durable write can't do without. */
+/**
+ * Measures the two costs on this machine that every replicated, durable write must pay: a disk sync and a network round
+ * trip.
+ */
 final class Baselines {
 
     private static final int FILE_BYTES = 64 << 20;
@@ -25,7 +28,10 @@ final class Baselines {
 
     private Baselines() {}
 
-    /** Durations, in nanoseconds, of appending 100 bytes to a preallocated file in {@code directory} and fdatasync. */
+    /**
+     * Measures the latency, in nanoseconds, of appending 100 bytes to a preallocated file in {@code directory} and
+     * calling fdatasync.
+     */
     static Histogram appendAndSync(Path directory, Duration duration) throws IOException {
         Path file = directory.resolve("baseline");
         Histogram nanos = new Histogram(HIGHEST_NANOS, 3);
@@ -38,7 +44,7 @@ final class Baselines {
                 long startNanos = System.nanoTime();
                 record.clear();
                 position += channel.write(record, position);
-                channel.force(false); // fdatasync on Linux
+                channel.force(false); // This is fdatasync on Linux.
                 nanos.recordValue(Math.min(System.nanoTime() - startNanos, HIGHEST_NANOS));
             }
         } finally {
@@ -56,7 +62,7 @@ final class Baselines {
         channel.force(true);
     }
 
-    /** Durations, in nanoseconds, of sending 100 bytes over a loopback connection and getting them back. */
+    /** Measures the round-trip latency, in nanoseconds, of 100 bytes over a loopback connection. */
     static Histogram pingPong(Duration duration) throws IOException {
         Histogram nanos = new Histogram(HIGHEST_NANOS, 3);
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
@@ -90,7 +96,7 @@ final class Baselines {
                 out.write(buffer, 0, n);
             }
         } catch (IOException e) {
-            // The other end has closed; if it broke, the other end says so.
+            // The client has closed the connection. If the connection failed instead, the client reports the error.
         }
     }
 }

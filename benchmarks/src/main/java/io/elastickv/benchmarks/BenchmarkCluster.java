@@ -23,7 +23,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Three nodes in this process. */
+/** A cluster of three nodes in this process. */
 final class BenchmarkCluster implements AutoCloseable {
 
     private static final int NODES = 3;
@@ -31,13 +31,13 @@ final class BenchmarkCluster implements AutoCloseable {
     private static final int LAST_PORT = 32_000;
     private static final int MAX_PORT_ATTEMPTS = 1_000;
     private static final long LOG_LIMIT_BYTES = 512L << 20;
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(2);
 
     /**
-     * How the nodes are built.
+     * The settings of the nodes.
      *
-     * @param loops event loops per node; null for the node's default
-     * @param checkpointBytes how much log of a shard makes a checkpoint due, at least; null for the node's default
+     * @param loops the number of event loops per node, or null for the node's default
+     * @param checkpointBytes the minimum log size of a shard that triggers a checkpoint, or null for the node's default
      */
     record Settings(
             int shards,
@@ -47,7 +47,7 @@ final class BenchmarkCluster implements AutoCloseable {
             @Nullable Long checkpointBytes,
             @Nullable Tls tls,
             @Nullable OtherBuild build) {
-        /** For nodes of this build that speak plain text. */
+        /** Creates settings for nodes of this build without TLS. */
         Settings(
                 int shards,
                 Durability durability,
@@ -77,7 +77,7 @@ final class BenchmarkCluster implements AutoCloseable {
         this.ports = freePorts();
     }
 
-    /** Starts the nodes on free ports, with directories in {@code data}, and waits until they serve. */
+    /** Starts the nodes on free ports, with their directories under {@code data}, and waits until they are ready. */
     static BenchmarkCluster start(Settings settings, Path data) throws IOException {
         BenchmarkCluster cluster = new BenchmarkCluster(settings, data);
         try {
@@ -90,7 +90,7 @@ final class BenchmarkCluster implements AutoCloseable {
         }
     }
 
-    /** Starts the nodes that do not run, without waiting for anything. */
+    /** Starts all nodes that are not running, without waiting until they are ready. */
     void startAll() {
         for (int i = 0; i < NODES; i++) {
             if (nodes[i] == null) {
@@ -99,16 +99,16 @@ final class BenchmarkCluster implements AutoCloseable {
         }
     }
 
-    /** Waits until all nodes that run know a leader of every shard. */
+    /** Waits until every running node knows the leader of every shard. */
     void awaitReady() {
         for (ElastickvNode node : nodes) {
             if (node != null) {
-                node.awaitReady(PATIENCE);
+                node.awaitReady(WAIT_TIMEOUT);
             }
         }
     }
 
-    /** Starts node {@code i} on what is in its directory, without waiting for anything. */
+    /** Starts node {@code i} with the existing contents of its directory, without waiting until the node is ready. */
     void startNode(int i) {
         List<String> seeds = ports.stream().map(port -> "127.0.0.1:" + port).toList();
         OtherBuild build = settings.build();
@@ -136,14 +136,17 @@ final class BenchmarkCluster implements AutoCloseable {
         nodes[i] = builder.start();
     }
 
-    /** Closes node {@code i} in good order. */
+    /** Shuts down node {@code i} gracefully. */
     void closeNode(int i) {
         ElastickvNode node = node(i);
         nodes[i] = null;
         node.close();
     }
 
-    /** Free ports, below those that the system gives to outgoing connections: one of these would take them at once. */
+    /**
+     * Returns free ports below the ephemeral range. An outgoing connection could take an ephemeral port before the node
+     * binds it.
+     */
     static List<Integer> freePorts() throws IOException {
         List<ServerSocket> held = new ArrayList<>();
         try {
@@ -167,22 +170,22 @@ final class BenchmarkCluster implements AutoCloseable {
         }
     }
 
-    /** How many nodes there are, running or not. */
+    /** Returns the number of nodes, including stopped nodes. */
     int size() {
         return NODES;
     }
 
-    /** The name of node {@code i}. */
+    /** Returns the name of node {@code i}. */
     static String nameOf(int i) {
         return "n" + (i + 1);
     }
 
-    /** Where node {@code i} has its files. */
+    /** Returns the data directory of node {@code i}. */
     Path directoryOf(int i) {
         return data.resolve(nameOf(i));
     }
 
-    /** Node {@code i}, which must be running. */
+    /** Returns node {@code i}, which must be running. */
     ElastickvNode node(int i) {
         ElastickvNode node = nodes[i];
         if (node == null) {
@@ -191,12 +194,12 @@ final class BenchmarkCluster implements AutoCloseable {
         return node;
     }
 
-    /** The store of node {@code i}, which must be running. */
+    /** Returns the store of node {@code i}, which must be running. */
     AsyncKeyValueStore store(int i) {
         return node(i).asyncStore();
     }
 
-    /** The store of each node, all of which must be running. */
+    /** Returns the store of each node. All nodes must be running. */
     List<AsyncKeyValueStore> stores() {
         List<AsyncKeyValueStore> stores = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
@@ -205,24 +208,27 @@ final class BenchmarkCluster implements AutoCloseable {
         return stores;
     }
 
-    /** How often all running nodes together have synced their logs. */
+    /** Returns the total number of log syncs of all running nodes. */
     long logSyncs() {
         return metrics().mapToLong(NodeMetrics::logSyncs).sum();
     }
 
-    /** The figures of all running nodes. */
+    /** Returns the metrics of all running nodes. */
     Stream<NodeMetrics> metrics() {
         return Arrays.stream(nodes).filter(Objects::nonNull).map(ElastickvNode::metrics);
     }
 
-    /** For each key the number of the node that leads its shard now; some running node if none does. */
+    /**
+     * Returns, for each key, the index of the node that currently leads the key's shard. If the shard has no running
+     * leader, the index of any running node is used.
+     */
     int[] leaders(Bytes[] keys) {
         int some = 0;
         while (nodes[some] == null) {
             some++;
         }
         ElastickvNode asked = node(some);
-        asked.awaitReady(PATIENCE);
+        asked.awaitReady(WAIT_TIMEOUT);
         int[] positions = new int[keys.length];
         for (int i = 0; i < keys.length; i++) {
             String leader = asked.cluster().explain(keys[i]).leader().orElse("");
@@ -236,7 +242,7 @@ final class BenchmarkCluster implements AutoCloseable {
         return positions;
     }
 
-    /** How many shards each node leads, in words. */
+    /** Returns a description of how many shards each node leads. */
     String leadership() {
         StringBuilder text = new StringBuilder();
         for (ElastickvNode node : nodes) {

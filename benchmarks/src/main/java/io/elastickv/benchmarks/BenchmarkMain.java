@@ -25,16 +25,16 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** Measures three nodes in this process, with real files and connections. */
+/** Benchmarks a cluster of three nodes in this process, using real files and network connections. */
 @Command(
         name = "elastickv-benchmarks",
         mixinStandardHelpOptions = true,
         sortOptions = false,
         usageHelpAutoWidth = true,
         subcommands = ElasticCommand.class,
-        description = "Measures three nodes in this process: puts and gets by the number of outstanding operations, or "
-                + "what one of --fill, --restart, --rejoin, --checkpoint, --idle, --tls, --services and "
-                + "--against names.")
+        description = "Benchmarks a cluster of three nodes in this process. By default, measures puts and gets "
+                + "at several levels of concurrency. To run a different benchmark, give one of --fill, "
+                + "--restart, --rejoin, --checkpoint, --idle, --tls, --services or --against.")
 public final class BenchmarkMain implements Callable<Integer> {
 
     private static final int MAX_OUTSTANDING = 65_536;
@@ -48,7 +48,7 @@ public final class BenchmarkMain implements Callable<Integer> {
             split = ",",
             paramLabel = "put|get",
             defaultValue = "put,get",
-            description = "Which operations. Default: ${DEFAULT-VALUE}")
+            description = "The operations to measure. Default: ${DEFAULT-VALUE}")
     private List<ThroughputRun.Kind> ops = List.of();
 
     @Option(
@@ -56,7 +56,7 @@ public final class BenchmarkMain implements Callable<Integer> {
             split = ",",
             paramLabel = "N",
             defaultValue = "1,16,64,256",
-            description = "How many operations are under way at a time. Default: ${DEFAULT-VALUE}")
+            description = "The numbers of in-flight operations to measure with. Default: ${DEFAULT-VALUE}")
     private List<Integer> outstanding = List.of();
 
     @Option(
@@ -64,7 +64,8 @@ public final class BenchmarkMain implements Callable<Integer> {
             split = ",",
             paramLabel = "leader|random",
             defaultValue = "leader,random",
-            description = "Which node is asked: the one that leads the key's shard, or any. Default: ${DEFAULT-VALUE}")
+            description = "The node that receives each request: the leader of the key's shard, or a random node. "
+                    + "Default: ${DEFAULT-VALUE}")
     private List<ThroughputRun.Via> via = List.of();
 
     @Option(
@@ -78,90 +79,95 @@ public final class BenchmarkMain implements Callable<Integer> {
             names = "--warmup",
             paramLabel = "S",
             defaultValue = "3",
-            description = "How long each runs before it is measured. Default: ${DEFAULT-VALUE}")
+            description = "The warm-up time before each measurement. Default: ${DEFAULT-VALUE}")
     private int warmupSeconds = 3;
 
     @Option(
             names = "--keys",
             paramLabel = "N",
             defaultValue = "100000",
-            description = "How many different keys. Default: ${DEFAULT-VALUE}")
+            description = "The number of distinct keys. Default: ${DEFAULT-VALUE}")
     private int keys = 100_000;
 
     @Option(
             names = "--value-bytes",
             paramLabel = "N",
             defaultValue = "100",
-            description = "The size of values. Default: ${DEFAULT-VALUE}")
+            description = "The size of each value in bytes. Default: ${DEFAULT-VALUE}")
     private int valueBytes = 100;
 
     @Option(
             names = "--fill",
             paramLabel = "N",
-            description = "Instead: writes N keys, reads all of them back, checks them and prints what they cost.")
+            description = "Measures memory use: writes N keys, reads and verifies them, and prints the memory per "
+                    + "entry.")
     private int fill;
 
     @Option(
             names = "--restart",
             paramLabel = "N",
-            description =
-                    "Instead: writes N keys, closes all nodes and starts them again, --rounds times; prints how long "
-                            + "it takes until every shard serves.")
+            description = "Measures restart time: writes N keys, restarts all nodes --rounds times, and prints the "
+                    + "time until every shard serves requests.")
     private int restart;
 
     @Option(
             names = "--rejoin",
             paramLabel = "N",
-            description = "Instead: writes N keys; then, under --load puts, a node loses its directory and is started "
-                    + "again: prints how fast it catches up, and what the puts notice.")
+            description = "Measures recovery: writes N keys and restarts one node with an empty directory while "
+                    + "--load puts are in flight. Prints how fast the node catches up and how the puts are "
+                    + "affected.")
     private int rejoin;
 
     @Option(
             names = "--checkpoint",
             paramLabel = "N",
-            description =
-                    "Instead: writes N keys, then puts as fast as --load puts at a time go: prints what they notice "
-                            + "of checkpoints. Takes at least --seconds with and --seconds without checkpoints.")
+            description = "Measures the effect of checkpoints: writes N keys and then keeps --load puts in flight. "
+                    + "Runs for at least --seconds with checkpoints and --seconds without them.")
     private int checkpoint;
 
-    @Option(
-            names = "--idle",
-            description = "Instead: does nothing; prints, --rounds times, what processor time that takes.")
+    @Option(names = "--idle", description = "Measures the CPU usage of an idle cluster --rounds times.")
     private boolean idle;
 
-    @Option(names = "--tls", description = "Instead: a cluster with TLS and one without take turns, --rounds times.")
+    @Option(
+            names = "--tls",
+            description = "Compares a cluster with TLS and a cluster without TLS, alternating --rounds times.")
     private boolean tls;
 
     @Option(
             names = "--services",
-            description = "Instead: maps, locks, watches and transactions in turns with plain puts, as for --tls.")
+            description =
+                    "Compares maps, locks, watches and transactions with plain puts, alternating --rounds " + "times.")
     private boolean services;
 
     @Option(
             names = "--against",
             paramLabel = "JAR",
-            description = "Instead: this build in turns with the elastickv-benchmarks.jar of another, as for --tls.")
+            description = "Compares this build with the elastickv-benchmarks.jar of another build, alternating "
+                    + "--rounds times.")
     private @Nullable Path against;
 
     @Option(
             names = "--load",
             paramLabel = "N",
             defaultValue = "64",
-            description = "How many puts are under way in --rejoin, --checkpoint and --tls. Default: ${DEFAULT-VALUE}")
+            description = "The number of operations in flight for --rejoin, --checkpoint, --tls, --services and "
+                    + "--against. Default: ${DEFAULT-VALUE}")
     private int load = 64;
 
     @Option(
             names = "--rounds",
             paramLabel = "N",
             defaultValue = "5",
-            description = "How often --restart, --idle and --tls measure. Default: ${DEFAULT-VALUE}")
+            description = "The number of repetitions for --restart, --idle, --tls, --services and --against. "
+                    + "Default: ${DEFAULT-VALUE}")
     private int rounds = 5;
 
     @Option(
             names = "--durability",
             paramLabel = "fsync|memory",
             defaultValue = "fsync",
-            description = "What a write waits for. Default: ${DEFAULT-VALUE}")
+            description = "Whether a write is acknowledged after it is synced to disk or while it is only in "
+                    + "memory. Default: ${DEFAULT-VALUE}")
     private Durability durability = Durability.FSYNC;
 
     @Option(
@@ -171,27 +177,37 @@ public final class BenchmarkMain implements Callable<Integer> {
             description = "Where values are kept. Default: ${DEFAULT-VALUE}")
     private StorageEngine storage = StorageEngine.OFF_HEAP;
 
-    @Option(names = "--shards", paramLabel = "N", defaultValue = "8", description = "Default: ${DEFAULT-VALUE}")
+    @Option(
+            names = "--shards",
+            paramLabel = "N",
+            defaultValue = "8",
+            description = "The number of shards. Default: ${DEFAULT-VALUE}")
     private int shards = 8;
 
-    @Option(names = "--loops", paramLabel = "N", description = "Event loops per node. Default: the node's own")
+    @Option(
+            names = "--loops",
+            paramLabel = "N",
+            description = "The number of event loops per node. Default: the library's default")
     private @Nullable Integer loops;
 
     @Option(
             names = "--checkpoint-bytes",
             paramLabel = "N",
-            description = "How many bytes of log of a shard make a checkpoint due, at least. Default: the node's own")
+            description = "The minimum log size of a shard, in bytes, that triggers a checkpoint. Default: the "
+                    + "library's default")
     private @Nullable Long checkpointBytes;
 
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description =
-                    "Where files are written, in a new directory that is removed at the end; the figures depend on "
-                            + "its disk. Default: where the JVM puts temporary files")
+            description = "The parent of the benchmark's data directory, which is removed at the end. The results "
+                    + "depend on this disk. Default: the JVM's directory for temporary files")
     private @Nullable Path data;
 
-    /** Runs the benchmark; exit code 0 if no operation failed, 1 if some did, 2 for a wrong command line. */
+    /**
+     * Runs the benchmark. The exit code is 0 if all operations succeeded, 1 if some failed, and 2 if the command line
+     * is invalid.
+     */
     public static void main(String[] args) {
         System.exit(commandLine(new BenchmarkMain()).execute(args));
     }
@@ -211,7 +227,7 @@ public final class BenchmarkMain implements Callable<Integer> {
             try {
                 return Enum.valueOf(type, text.replace('-', '_').toUpperCase(Locale.ROOT));
             } catch (IllegalArgumentException e) {
-                throw new TypeConversionException("'" + text + "' is none of the choices");
+                throw new TypeConversionException("'" + text + "' is not a valid choice (try --help)");
             }
         };
     }
@@ -244,7 +260,7 @@ public final class BenchmarkMain implements Callable<Integer> {
         }
         Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
         Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-benchmark-");
-        // Also when it is interrupted: a run leaves gigabytes.
+        // Remove the files even after an interrupt, because a run can write gigabytes.
         Thread cleaner = new Thread(() -> remove(directory), "elastickv-benchmark-cleaner");
         Runtime.getRuntime().addShutdownHook(cleaner);
         System.out.printf(
@@ -261,7 +277,7 @@ public final class BenchmarkMain implements Callable<Integer> {
         return run(settings, directory) == 0 ? 0 : 1;
     }
 
-    /** Returns how many operations failed. */
+    /** Runs the selected benchmark and returns the number of failed operations. */
     private long run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
         Duration window = Duration.ofSeconds(seconds);
         if (idle) {
@@ -283,8 +299,9 @@ public final class BenchmarkMain implements Callable<Integer> {
                 if (!other.hasLibrary() || loops != null || checkpointBytes != null) {
                     throw new ParameterException(
                             spec.commandLine(),
-                            "--against " + against + ": must be an elastickv-benchmarks.jar, and goes with neither"
-                                    + " --loops nor --checkpoint-bytes");
+                            "--against " + against
+                                    + ": must be an elastickv-benchmarks.jar, and cannot be combined with --loops or "
+                                    + "--checkpoint-bytes");
                 }
                 return comparison.run("of this build and the other", settings, settings.with(other), directory);
             }
@@ -318,7 +335,7 @@ public final class BenchmarkMain implements Callable<Integer> {
                 Files.deleteIfExists(file);
             }
         } catch (IOException | UncheckedIOException e) {
-            System.err.println("directory " + directory + " is not removed: " + e);
+            System.err.println("cannot remove the directory " + directory + "; delete it manually: " + e);
         }
     }
 }

@@ -9,13 +9,13 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Puts as fast as they go, while the nodes checkpoint their shards: what the puts notice. Time in which some node
- * writes a checkpoint is compared with time in which none does.
+ * Measures how checkpoints affect puts that run at full speed. Periods in which at least one node is writing a
+ * checkpoint are compared with periods in which no node is.
  *
- * @param entries how many are there before
- * @param valueBytes the size of values
- * @param outstanding how many puts are under way
- * @param window how long there must have been of each
+ * @param entries the number of entries written before the measurement
+ * @param valueBytes the size of each value
+ * @param outstanding the number of puts in flight
+ * @param window the minimum measured time with checkpoints, and also without them
  */
 record CheckpointRun(int entries, int valueBytes, int outstanding, Duration window) {
 
@@ -23,7 +23,7 @@ record CheckpointRun(int entries, int valueBytes, int outstanding, Duration wind
     private static final String WITHOUT = "no checkpoint";
     private static final String DURING = "during checkpoints";
 
-    /** Runs it and prints the results; returns how many operations failed. */
+    /** Runs the benchmark, prints the results and returns the number of failed operations. */
     long run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
         try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
             PutLoad load = new PutLoad(cluster, entries, valueBytes);

@@ -13,20 +13,21 @@ import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a fixed number of operations outstanding: each that ends starts the next, on the thread that completed it. Ends
- * when told to, or after a number of operations. An operation counts in the window in which it ends. Used once.
+ * A load generator that keeps a fixed number of operations in flight. When an operation completes, the completing
+ * thread starts the next operation. The loop runs until it is stopped or has started a given number of operations. An
+ * operation counts toward the measurement window in which it completes. An instance can be used only once.
  *
- * <p>With a rate, an operation that would start too soon waits for its time, and one that starts late is measured from
- * when it should have started: a pause counts for all that it held up.
+ * <p>With a rate limit, each operation has a scheduled start time and never starts earlier. The latency of a late
+ * operation is measured from its scheduled time, so a pause affects every operation that it delayed.
  */
 final class ClosedLoop {
 
     /** Starts an operation. */
     interface Operation {
         /**
-         * Starts one and returns at once.
+         * Starts an operation without waiting for it to complete.
          *
-         * @param index counts the operations from 0
+         * @param index the sequence number of the operation, starting at 0
          */
         CompletableFuture<?> start(long index);
     }
@@ -46,12 +47,12 @@ final class ClosedLoop {
     private volatile boolean measuring;
     private volatile boolean stopped;
 
-    /** Begins at once, with {@code outstanding} operations; starts at most {@code mostOperations}. */
+    /** Immediately starts {@code outstanding} operations. The loop starts at most {@code mostOperations} in total. */
     ClosedLoop(Operation operation, int outstanding, long mostOperations) {
         this(operation, outstanding, mostOperations, Double.POSITIVE_INFINITY);
     }
 
-    /** The same, but starts at most {@code mostPerSecond} operations a second. */
+    /** Starts a loop that is also limited to {@code mostPerSecond} operations per second. */
     ClosedLoop(Operation operation, int outstanding, long mostOperations, double mostPerSecond) {
         this.operation = operation;
         this.mostOperations = mostOperations;
@@ -62,56 +63,59 @@ final class ClosedLoop {
         }
     }
 
-    /** Successes so far. */
+    /** Returns the number of operations that have succeeded so far. */
     long succeeded() {
         return succeeded.sum();
     }
 
-    /** Failures so far. */
+    /** Returns the number of operations that have failed so far. */
     long failed() {
         return failed.sum();
     }
 
-    /** The kinds of failures so far, each with how many there were. */
+    /** Returns the number of failures so far for each exception type. */
     Map<String, Long> failures() {
         synchronized (failures) {
             return new TreeMap<>(failures);
         }
     }
 
-    /** Records the durations of successes from now on, until {@link #stop}. */
+    /** Records the latency of successful operations from now until {@link #stop} is called. */
     void measure() {
         measuring = true;
     }
 
-    /** Durations of the successes measured since the last call, in microseconds. */
+    /** Returns the latencies, in microseconds, that were recorded since the previous call. */
     Histogram takeLatencyMicros() {
         return latencyMicros.getIntervalHistogram();
     }
 
-    /** The same, into a histogram that an earlier call gave, which must not be looked at any more. */
+    /**
+     * Like {@link #takeLatencyMicros()}, but reuses a histogram from an earlier call. The caller must stop using that
+     * histogram.
+     */
     Histogram takeLatencyMicros(Histogram recycled) {
         return latencyMicros.getIntervalHistogram(recycled);
     }
 
-    /** Starts no more operations, and records no more durations. */
+    /** Stops starting operations and recording latencies. */
     void stop() {
         measuring = false;
         stopped = true;
     }
 
     /**
-     * Waits until no operation is outstanding.
+     * Waits until no operation is in flight.
      *
-     * @return false if some still were after {@code timeout}
+     * @return false if operations were still in flight after {@code timeout}
      */
     boolean awaitEnd(long timeout, TimeUnit unit) throws InterruptedException {
         return lanes.await(timeout, unit);
     }
 
     /**
-     * Stops, and waits for what is outstanding: how many operations failed, and one more if some had not ended after a
-     * minute.
+     * Stops the loop, waits for the operations in flight and returns the number of failed operations. The result is one
+     * higher if some operations have not completed after a minute.
      */
     long stopAndCountFailed() throws InterruptedException {
         stop();
@@ -138,10 +142,10 @@ final class ClosedLoop {
         }
     }
 
-    /** One of the outstanding operations, and its successors. */
+    /** A chain of operations in which each operation starts after the previous one completes. */
     private final class Lane {
 
-        /** How many operations are due: a loop instead of recursion when they complete at once. */
+        /** The number of pending starts. Counting them avoids recursion when operations complete immediately. */
         private final AtomicInteger due = new AtomicInteger();
 
         void next() {

@@ -6,10 +6,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 
-/** Puts and gets of two clusters in turns. Calls go to any node, so that most of them cross the network as well. */
+/**
+ * Compares the put and get throughput of two clusters by measuring them alternately. Requests are spread over all
+ * nodes, so most requests also cross the network.
+ */
 record ComparisonRun(Turns turns, int keyCount, int valueBytes, int outstanding) {
 
-    /** Returns how many operations failed. */
+    /** Runs the comparison and returns the number of failed operations. */
     long run(String what, BenchmarkCluster.Settings measured, BenchmarkCluster.Settings baseline, Path directory)
             throws IOException, InterruptedException {
         Bytes[] keys = Workload.keys(keyCount);

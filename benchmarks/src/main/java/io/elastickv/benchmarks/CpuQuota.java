@@ -8,8 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Gives each of some processes a part of a processor of its own, by Linux's control groups: then one can be saturated
- * while others are idle, as machines are. Needs root. To be closed after the processes have ended.
+ * Limits each of several processes to its own share of a processor, using Linux control groups. One process can then be
+ * saturated while the others are idle, as on separate machines. Requires root. Close this object only after the
+ * processes have exited.
  */
 final class CpuQuota implements AutoCloseable {
 
@@ -20,13 +21,13 @@ final class CpuQuota implements AutoCloseable {
     private final boolean unified = Files.exists(ROOT.resolve("cgroup.controllers"));
     private final List<Path> groups = new ArrayList<>();
 
-    /** {@code percent} of each period; 0 for no limit. */
+    /** Creates a quota of {@code percent} of each period. A value of 0 means no limit. */
     CpuQuota(int percent, int periodMillis) {
         this.percent = percent;
         this.periodMillis = periodMillis;
     }
 
-    /** Limits these from now on. */
+    /** Applies the quota to each of the given processes. */
     void limit(List<Long> pids) {
         if (percent == 0) {
             return;

@@ -14,19 +14,20 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Measures how a cluster of processes grows, shrinks and dissolves its hot spots. */
+/** Measures how a multi-process cluster grows, shrinks and resolves hot spots. */
 @Command(
         name = "elastic",
         mixinStandardHelpOptions = true,
         sortOptions = false,
         usageHelpAutoWidth = true,
-        description = "Nodes in processes of their own: what a cluster does about load, and what callers notice of it.")
+        description = "Runs each node in a separate process, and measures how the cluster reacts to load and "
+                + "how its reactions affect requests.")
 final class ElasticCommand implements Callable<Integer> {
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    /** What is measured. */
+    /** The available scenarios. */
     enum Run {
         HOT_SHARD,
         HOT_KEY,
@@ -38,37 +39,43 @@ final class ElasticCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "hot-shard|hot-key|scale|split|pauses|speedup",
-            description = "All load on one shard of five nodes; nine of ten reads on one key; three nodes become five, "
-                    + "then two leave and one is killed; a large shard is split; shards are handed over,"
-                    + " moved, split and "
-                    + "merged one at a time; --nodes against twice as many.")
+            description = "The scenario. hot-shard sends all load to one shard of a five-node cluster. hot-key "
+                    + "sends 90%% of the operations to one key. scale grows three nodes to five, drains two, "
+                    + "adds one and kills one. split splits a large shard. pauses transfers leadership, moves "
+                    + "replicas, splits and merges, one operation at a time. speedup compares --nodes nodes "
+                    + "with twice as many.")
     private Run run = Run.HOT_SHARD;
 
-    @Option(names = "--load", paramLabel = "N", defaultValue = "64", description = "How many operations are under way.")
+    @Option(
+            names = "--load",
+            paramLabel = "N",
+            defaultValue = "64",
+            description = "The number of operations in flight.")
     private int load = 64;
 
     @Option(
             names = "--rate",
             paramLabel = "N",
-            description =
-                    "hot-shard, split, pauses: at most so many operations a second, so that processors are left over; "
-                            + "each is measured from when it was due.")
+            description = "For hot-shard, split and pauses: the maximum operations per second, which leaves spare "
+                    + "CPU capacity. Latency is measured from each operation's scheduled start.")
     private double rate = Double.POSITIVE_INFINITY;
 
     @Option(
             names = "--warm",
             paramLabel = "S",
             defaultValue = "0",
-            description = "hot-shard, pauses, speedup: how long all shards are under load before anything is measured.")
+            description = "For hot-shard, pauses and speedup: the seconds of load on all shards before measuring "
+                    + "starts.")
     private int warm;
 
     @Option(
             names = "--spread-load",
             paramLabel = "WHEN",
             defaultValue = "when-saturated",
-            description = "hot-shard, hot-key: what makes nodes spread load. when-saturated: one has no "
-                    + "capacity left while another has, so usually nothing without --quota; when-uneven: the "
-                    + "load alone, to measure there what is done and how soon. Default: ${DEFAULT-VALUE}")
+            description = "For hot-shard and hot-key: when the cluster spreads load. when-saturated acts only if "
+                    + "one node is saturated while another has spare capacity, which rarely happens without "
+                    + "--quota. when-uneven acts on any uneven load, so it shows the cluster's reaction without"
+                    + " --quota. Default: ${DEFAULT-VALUE}")
     private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
 
     @Option(
@@ -78,34 +85,38 @@ final class ElasticCommand implements Callable<Integer> {
             description = "How long each phase is measured.")
     private int seconds = 10;
 
-    @Option(names = "--most", paramLabel = "S", defaultValue = "60", description = "How long is waited for an effect.")
+    @Option(
+            names = "--most",
+            paramLabel = "S",
+            defaultValue = "60",
+            description = "The maximum seconds to wait for the cluster to react.")
     private int most = 60;
 
     @Option(
             names = "--entries",
             paramLabel = "N",
             defaultValue = "1000000",
-            description = "Entries of the split shard.")
+            description = "For split: the number of entries in the shard.")
     private int entries = 1_000_000;
 
     @Option(
             names = "--rounds",
             paramLabel = "N",
             defaultValue = "11",
-            description = "split, pauses, speedup: how often each.")
+            description = "For split, pauses and speedup: the number of repetitions.")
     private int rounds = 11;
 
     @Option(
             names = "--nodes",
             paramLabel = "N",
-            description = "speedup: nodes of the smaller cluster. Default: ${DEFAULT-VALUE}")
+            description = "For speedup: the number of nodes in the smaller cluster. Default: ${DEFAULT-VALUE}")
     private int nodes = 3;
 
     @Option(
             names = "--quota",
             paramLabel = "PERCENT",
-            description =
-                    "hot-shard, speedup: each node has so much of a processor once it is warm. Needs Linux and root.")
+            description = "For hot-shard and speedup: the percentage of one processor that each node may use after "
+                    + "the warm-up. Requires Linux and root.")
     private int quotaPercent;
 
     @Option(
@@ -114,7 +125,7 @@ final class ElasticCommand implements Callable<Integer> {
             description = "How often the quota is renewed. Default: ${DEFAULT-VALUE}")
     private int quotaMillis = 10;
 
-    @Option(names = "--data", paramLabel = "DIR", description = "Where files are written, in a new directory.")
+    @Option(names = "--data", paramLabel = "DIR", description = "The parent of the benchmark's data directory.")
     private @Nullable Path data;
 
     @Override
@@ -132,7 +143,8 @@ final class ElasticCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(),
                     "--quota " + quotaPercent + " --quota-period " + quotaMillis
-                            + ": Linux takes periods up to 1000 ms, of which the quota is 1 ms at least");
+                            + ": the period must be at most 1000 ms, and the quota must amount to at least 1 ms per "
+                            + "period");
         }
         Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
         Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-elastic-");

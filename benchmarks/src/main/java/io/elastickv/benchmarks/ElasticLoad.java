@@ -17,7 +17,10 @@ import org.apache.commons.rng.sampling.distribution.RejectionInversionZipfSample
 import org.apache.commons.rng.sampling.distribution.SharedStateDiscreteSampler;
 import org.apache.commons.rng.simple.RandomSource;
 
-/** Puts and gets of some keys through one node, with a share of each; which key is a choice of the run. Thread-safe. */
+/**
+ * A mix of puts and gets that is sent through one node. The benchmark supplies the keys and their distribution.
+ * Thread-safe.
+ */
 final class ElasticLoad {
 
     private static final int VALUE_BYTES = 100;
@@ -34,10 +37,10 @@ final class ElasticLoad {
     private final int readsOfHundred;
 
     /**
-     * A load.
+     * Creates a load.
      *
-     * @param choice which key the operation of an index is on
-     * @param readsOfHundred how many of a hundred operations are gets
+     * @param choice maps the index of an operation to the index of its key
+     * @param readsOfHundred the percentage of operations that are gets
      */
     ElasticLoad(ElastickvNode node, Bytes[] keys, LongToIntFunction choice, int readsOfHundred) {
         this.store = node.asyncStore();
@@ -46,7 +49,7 @@ final class ElasticLoad {
         this.readsOfHundred = readsOfHundred;
     }
 
-    /** So many keys whose slots are wanted. */
+    /** Returns {@code count} keys whose slots match the predicate. */
     static Bytes[] keysIn(IntPredicate slots, int count) {
         List<Bytes> found = new ArrayList<>(count);
         for (long i = 0; found.size() < count; i++) {
@@ -58,13 +61,14 @@ final class ElasticLoad {
         return found.toArray(new Bytes[0]);
     }
 
-    /** Each key as often as any other. */
+    /** Returns a distribution that picks all keys with equal probability. */
     static LongToIntFunction uniform(int keys) {
         return index -> (int) Long.remainderUnsigned(Workload.mix(index), keys);
     }
 
     /**
-     * Zipfian with this exponent: the first key is the most frequent one; the sequence repeats after 65,536 choices.
+     * Returns a Zipf distribution with the given exponent, in which the first key is the most frequent. The sequence
+     * repeats after 65,536 operations.
      */
     static LongToIntFunction zipf(int keys, double exponent) {
         UniformRandomProvider random = RandomSource.SPLIT_MIX_64.create(42L);
@@ -76,7 +80,10 @@ final class ElasticLoad {
         return index -> choices[(int) (index & CHOICES - 1)];
     }
 
-    /** Key 0 in {@code share} of the operations, otherwise any. */
+    /**
+     * Returns a distribution that sends the fraction {@code share} of the operations to key 0 and spreads the rest
+     * uniformly.
+     */
     static LongToIntFunction oneHot(int keys, double share) {
         LongToIntFunction rest = uniform(keys);
         return index -> (Workload.mix(~index) >>> 11) * 0x1.0p-53 < share ? 0 : rest.applyAsInt(index);
@@ -106,8 +113,8 @@ final class ElasticLoad {
     }
 
     /**
-     * The times, since the last call, in which operations took longer than a tenth of a second, a line each: when that
-     * began, how long it lasted, how many operations were in it, and between which slots.
+     * Returns one line for each stall since the previous call. A stall is a period in which operations took longer than
+     * 100 ms. Each line gives the start time, the duration, the number of slow operations and the range of their slots.
      */
     List<String> takeStalls() {
         List<Slow> taken;
@@ -143,7 +150,7 @@ final class ElasticLoad {
 
     private record Slow(long beganMillis, long endedMillis, int slot) {}
 
-    /** Writes every key once; how many failed. */
+    /** Writes every key once and returns the number of failed writes. */
     long fill() throws InterruptedException {
         ClosedLoop loop = new ClosedLoop(index -> store.put(keys[(int) index], value), 128, keys.length);
         boolean ended = loop.awaitEnd(30, java.util.concurrent.TimeUnit.MINUTES);

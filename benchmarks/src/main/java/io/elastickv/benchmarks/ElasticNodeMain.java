@@ -9,12 +9,12 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
-/** A node in a process of its own. Ends when its standard input does. */
+/** Runs one node in a separate process. The node shuts down when standard input is closed. */
 public final class ElasticNodeMain {
 
     private ElasticNodeMain() {}
 
-    /** Runs it; arguments are {@code name=value}. */
+    /** Runs the node. Each argument has the form {@code name=value}. */
     public static void main(String[] args) throws IOException {
         Map<String, String> settings = new HashMap<>();
         for (String arg : args) {
@@ -41,7 +41,7 @@ public final class ElasticNodeMain {
             node.awaitReady(Duration.ofMinutes(2));
             System.out.println("ready");
             while (System.in.read() >= 0) {
-                // Nothing is said; the end of the input is the end of the node.
+                // The input is ignored. Its end is the signal to shut down.
             }
         }
         System.out.println("closed");

@@ -17,10 +17,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Nodes in processes of their own, and a node without storage in this one. Not thread-safe. */
+/**
+ * A cluster whose members run in separate processes, with a storageless client node in this process. Not thread-safe.
+ */
 final class ElasticProcesses implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(2);
     private static final int FIRST_PORT = 10_000;
     private static final int LAST_PORT = 32_000;
     private static final int MAX_OUTPUT = 20_000;
@@ -54,15 +56,16 @@ final class ElasticProcesses implements AutoCloseable {
                     }
                 }
             } catch (IOException e) {
-                // It was killed.
+                // The process was killed.
             }
             synchronized (output) {
-                ready.completeExceptionally(new IllegalStateException("a node has ended:\n" + output));
+                ready.completeExceptionally(
+                        new IllegalStateException("a node's process exited before the node was ready:\n" + output));
             }
         }
     }
 
-    /** Starts a cluster of {@code count} initial members and waits until it serves. */
+    /** Starts a cluster of {@code count} initial members and waits until the cluster is ready. */
     ElasticProcesses(Path directory, int count, Map<String, String> settings) {
         this.directory = directory;
         this.settings = settings;
@@ -83,17 +86,17 @@ final class ElasticProcesses implements AutoCloseable {
                 .start();
         running.values()
                 .forEach(member -> member.ready
-                        .orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                        .orTimeout(WAIT_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                         .join());
-        client.awaitReady(PATIENCE);
+        client.awaitReady(WAIT_TIMEOUT);
     }
 
-    /** Starts another node, which joins, and waits until it is a member; its name. */
+    /** Starts a node that joins the cluster, waits until the node is ready and returns its name. */
     String add() {
         String name = launch(freePort(), "join");
         Member member = running.get(name);
         if (member != null) {
-            member.ready.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+            member.ready.orTimeout(WAIT_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
         }
         return name;
     }
@@ -128,22 +131,22 @@ final class ElasticProcesses implements AutoCloseable {
         }
     }
 
-    /** The node in this process. */
+    /** Returns the client node in this process. */
     ElastickvNode client() {
         return client;
     }
 
-    /** The nodes that run, by name, in the order of their starts. */
+    /** Returns the names of the running nodes in the order in which they were started. */
     List<String> running() {
         return List.copyOf(running.keySet());
     }
 
-    /** The processes of the nodes that run. */
+    /** Returns the process IDs of the running nodes. */
     List<Long> pids() {
         return running.values().stream().map(member -> member.process.pid()).toList();
     }
 
-    /** Ends a node in good order. */
+    /** Shuts down a node gracefully. */
     void close(String name) {
         Member member = running.remove(name);
         if (member != null) {
@@ -156,7 +159,7 @@ final class ElasticProcesses implements AutoCloseable {
         }
     }
 
-    /** Ends a node with SIGKILL, for good. */
+    /** Kills a node with SIGKILL. The node is never restarted. */
     void kill(String name) {
         Member member = running.remove(name);
         if (member != null) {
@@ -165,14 +168,14 @@ final class ElasticProcesses implements AutoCloseable {
         }
     }
 
-    /** A free port below those that the system gives to outgoing connections. */
+    /** Returns a free port below the ephemeral range, which the system uses for outgoing connections. */
     private static int freePort() {
         for (int attempt = 0; attempt < 1000; attempt++) {
             int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, LAST_PORT);
             try (ServerSocket held = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return held.getLocalPort();
             } catch (IOException e) {
-                // Taken; another one.
+                // The port is in use, so try another port.
             }
         }
         throw new IllegalStateException("no free port between " + FIRST_PORT + " and " + LAST_PORT);

@@ -15,7 +15,10 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.HdrHistogram.Histogram;
 
-/** Looks at a cluster under load, ten times a second, and says what becomes of it. Not thread-safe. */
+/**
+ * Observes a cluster under load and reports its placement operations, load distribution, throughput and latency. Not
+ * thread-safe.
+ */
 final class ElasticWatch {
 
     private final ClusterView view;
@@ -23,7 +26,7 @@ final class ElasticWatch {
     private final long startNanos = System.nanoTime();
     private final long firstOperation;
 
-    /** Begins; operations that began before do not count. */
+    /** Starts observing. Placement operations that began earlier are ignored. */
     ElasticWatch(ClusterView view, ClosedLoop loop) {
         this.view = view;
         this.loop = loop;
@@ -31,20 +34,20 @@ final class ElasticWatch {
                 view.operations().stream().mapToLong(OperationInfo::id).max().orElse(0) + 1;
     }
 
-    /** Seconds since the beginning. */
+    /** Returns the seconds since the observation started. */
     double seconds() {
         return (System.nanoTime() - startNanos) / 1e9;
     }
 
-    /** The operations since the beginning. */
+    /** Returns the placement operations since the observation started. */
     List<OperationInfo> operations() {
         return view.operations().stream()
                 .filter(operation -> operation.id() >= firstOperation)
                 .toList();
     }
 
-    /** Prints why load was left where it is, if there was no operation since the beginning. */
-    void sayWhyNothingWasDone() {
+    /** If no placement operation has started during the observation, prints the planner's reasons for not acting. */
+    void printReasonsForInaction() {
         if (operations().isEmpty()) {
             view.plan(Duration.ofSeconds(30))
                     .notDone()
@@ -52,7 +55,7 @@ final class ElasticWatch {
         }
     }
 
-    /** How many times the mean the most loaded node carries; infinite if that is not known. */
+    /** Returns the load of the busiest node as a multiple of the mean, or infinity if the loads are unknown. */
     double hottest() {
         try {
             ClusterLoads loads = view.loads(Duration.ofSeconds(1));
@@ -68,7 +71,7 @@ final class ElasticWatch {
         }
     }
 
-    /** How many shards each node leads. */
+    /** Returns the number of shards that each node leads. */
     Map<String, Integer> leaders() {
         Map<String, Integer> leaders = new HashMap<>();
         for (ShardInfo shard : view.shards()) {
@@ -78,8 +81,9 @@ final class ElasticWatch {
     }
 
     /**
-     * What each node serves as a leader, in terms of the mean, over as many seconds: in a single one, processes that
-     * share processors get uneven parts of them.
+     * Samples for the given number of seconds and describes the load that each node serves as a leader, as a multiple
+     * of the mean. One sample would be misleading, because processes that share processors get uneven shares within a
+     * single second.
      */
     String leading(int seconds) throws InterruptedException {
         Map<String, Double> served = new TreeMap<>();
@@ -97,13 +101,16 @@ final class ElasticWatch {
                 .collect(Collectors.joining(", "));
     }
 
-    /** Adds what these serve now; one that has left is still known for a moment, and does not count any more. */
+    /**
+     * Adds the current rates of {@code nodes} to {@code served}, and removes the nodes that are not in the list. A node
+     * that has left the cluster may still appear in the first samples and must not count.
+     */
     static void add(Map<String, Double> served, List<NodeLoadInfo> nodes) {
         nodes.forEach(node -> served.merge(node.node(), node.opsPerSecond(), Double::sum));
         served.keySet().retainAll(nodes.stream().map(NodeLoadInfo::node).toList());
     }
 
-    /** Throughput and latencies for a while. */
+    /** Measures throughput and latency for the given duration, and prints the result. */
     Phase measure(String name, Duration duration) throws InterruptedException {
         loop.takeLatencyMicros();
         long before = loop.succeeded();
@@ -115,7 +122,7 @@ final class ElasticWatch {
         return phase;
     }
 
-    /** What was measured. */
+    /** The throughput and latency of one phase of a benchmark. */
     record Phase(String name, double perSecond, Histogram micros) {
         double millis(double percentile) {
             return micros.getValueAtPercentile(percentile) / 1e3;

@@ -10,11 +10,11 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Writes many keys, reads all of them back through any node and compares, and tells what memory an entry needs on each
- * replica, on the heap and outside.
+ * Writes many keys, reads them back through all nodes and verifies the values. Reports the heap and off-heap memory per
+ * entry and replica.
  *
- * @param count how many keys
- * @param valueBytes the size of values
+ * @param count the number of keys
+ * @param valueBytes the size of each value
  */
 record FillRun(int count, int valueBytes) {
 
@@ -22,7 +22,7 @@ record FillRun(int count, int valueBytes) {
     private static final int REPLICAS = 3;
     private static final Duration LIMIT = Duration.ofMinutes(30);
 
-    /** Runs it and prints the results; returns how many operations failed. */
+    /** Runs the benchmark, prints the results and returns the number of failed operations. */
     long run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
         try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
             List<AsyncKeyValueStore> stores = cluster.stores();
@@ -39,7 +39,7 @@ record FillRun(int count, int valueBytes) {
                         throw new IllegalStateException("key " + index + " is not there");
                     }
                     if (!found.get().value().equals(expected)) {
-                        throw new IllegalStateException("key " + index + " has another value than was written");
+                        throw new IllegalStateException("key " + index + " does not have the value that was written");
                     }
                     return found;
                 });
@@ -50,7 +50,7 @@ record FillRun(int count, int valueBytes) {
         }
     }
 
-    /** So that what is there once, classes and buffers, is not counted as the entries'. */
+    /** Warms up the cluster, so that fixed costs such as classes and buffers are not attributed to the entries. */
     private void warmUp(List<AsyncKeyValueStore> stores) throws InterruptedException {
         Bytes key = Bytes.utf8("warm-up");
         ClosedLoop puts = new ClosedLoop(
@@ -100,7 +100,7 @@ record FillRun(int count, int valueBytes) {
                 before.heapUsed() / 1e6,
                 heap);
         if (before.anonymous() < 0 || after.anonymous() < 0) {
-            System.out.println("off heap: this system does not say");
+            System.out.println("off heap: not reported by this system");
             return;
         }
         long growth = after.anonymous() - before.anonymous();
@@ -116,7 +116,7 @@ record FillRun(int count, int valueBytes) {
             System.out.printf(Locale.ROOT, "off heap: %.1f bytes per entry and replica%n", growth / entries);
             return;
         }
-        // How much of the heap's growth became resident is not known: between nothing and all that was committed.
+        // The resident part of the heap's growth is unknown. It lies between zero and the newly committed size.
         long least = growth - Math.max(0, after.heapCommitted() - before.heapCommitted());
         System.out.printf(
                 Locale.ROOT,

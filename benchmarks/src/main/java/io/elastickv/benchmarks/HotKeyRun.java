@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 
-/** One key takes nine of ten reads: it is not split but relieved. */
+/**
+ * Sends 90% of the operations, which are mostly reads, to one key. The cluster should respond with hot-key relief
+ * instead of a split.
+ */
 final class HotKeyRun {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -29,7 +32,7 @@ final class HotKeyRun {
         this.mostSeconds = mostSeconds;
     }
 
-    /** Returns how many operations failed. */
+    /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory) throws InterruptedException {
         try (ElasticProcesses cluster = new ElasticProcesses(directory, 5, Map.of("spreadLoad", spreading.name()))) {
             ClusterView view = cluster.client().cluster();
@@ -44,23 +47,23 @@ final class HotKeyRun {
             ElasticWatch watch = new ElasticWatch(view, loop);
             ElasticWatch.Phase before = watch.measure("one key, before", window);
             admin.setAutomation(Automation.ALL, TIMEOUT);
-            ElasticWatch acting = new ElasticWatch(view, loop);
+            ElasticWatch reaction = new ElasticWatch(view, loop);
             double relieved = Double.NaN;
-            while (acting.seconds() < mostSeconds && Double.isNaN(relieved)) {
+            while (reaction.seconds() < mostSeconds && Double.isNaN(relieved)) {
                 Thread.sleep(50);
-                boolean done = acting.operations().stream()
+                boolean done = reaction.operations().stream()
                         .anyMatch(one -> one.kind() == OperationInfo.Kind.RELIEVE_KEY
                                 && one.outcome() == OperationInfo.Outcome.DONE);
                 if (done) {
-                    relieved = acting.seconds();
+                    relieved = reaction.seconds();
                 }
             }
             Thread.sleep(4_000);
             boolean isRelieved = !Double.isNaN(relieved);
             ElasticWatch.Phase after =
-                    acting.measure(isRelieved ? "one key, relieved" : "one key, not relieved", window);
+                    reaction.measure(isRelieved ? "one key, relieved" : "one key, not relieved", window);
             failed += loop.stopAndCountFailed();
-            long splits = acting.operations().stream()
+            long splits = reaction.operations().stream()
                     .filter(one -> one.kind() == OperationInfo.Kind.SPLIT_SHARD)
                     .count();
             System.out.printf(
@@ -72,7 +75,7 @@ final class HotKeyRun {
                     splits,
                     after.perSecond() / before.perSecond(),
                     failed);
-            acting.sayWhyNothingWasDone();
+            reaction.printReasonsForInaction();
             view.loads(TIMEOUT)
                     .nodes()
                     .forEach(node -> System.out.printf(

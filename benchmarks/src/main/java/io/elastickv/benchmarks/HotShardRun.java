@@ -14,15 +14,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.LongToIntFunction;
 
-/** All load goes to the slots of one shard of five processes: what the cluster does about it, and when. */
+/**
+ * Sends all load to the slots of one shard in a cluster of five processes, and measures how and when the cluster
+ * reacts.
+ */
 final class HotShardRun {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int KEYS = 20_000;
     private static final double GOAL = 1.3;
     /**
-     * For as long, each process that has begun to lead compiles what it had not run before, on processors that all
-     * share.
+     * The time allowed for JIT compilation after rebalancing. A process that becomes a leader compiles code that it has
+     * not run before, using the processors that all processes share.
      */
     private static final Duration SETTLING = Duration.ofSeconds(30);
 
@@ -51,15 +54,15 @@ final class HotShardRun {
         this.mostSeconds = mostSeconds;
     }
 
-    /** Returns how many operations failed. */
+    /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory) throws InterruptedException {
         return run(directory.resolve("uniform"), "uniform", ElasticLoad.uniform(KEYS))
                 + run(directory.resolve("zipf"), "zipf 0.99", ElasticLoad.zipf(KEYS, 0.99));
     }
 
     /**
-     * A hot spot comes to nodes that have led shards for long: load on all of them, until they have compiled what that
-     * takes.
+     * Loads all shards so that every node compiles the leader's code paths. In production, a hot spot hits nodes that
+     * have been leaders for a long time.
      */
     private void warm(ElasticProcesses cluster) throws InterruptedException {
         ElasticLoad load = new ElasticLoad(
@@ -91,41 +94,41 @@ final class HotShardRun {
                     hot.id(),
                     hot.slots().get(0).size());
             ClosedLoop loop = new ClosedLoop(load::start, outstanding, Long.MAX_VALUE, mostPerSecond);
-            Thread.sleep(5_000); // warm
+            Thread.sleep(5_000); // Warm up.
             loop.measure();
             ElasticWatch watch = new ElasticWatch(view, loop);
             ElasticWatch.Phase before = watch.measure("before", window);
             System.out.printf(Locale.ROOT, "hottest node before: %.2f of the mean%n", watch.hottest());
             admin.setAutomation(Automation.ALL, TIMEOUT);
-            ElasticWatch acting = new ElasticWatch(view, loop);
+            ElasticWatch reaction = new ElasticWatch(view, loop);
             loop.takeLatencyMicros();
             load.takeStalls();
             double detected = Double.NaN;
             double split = Double.NaN;
             double even = Double.NaN;
-            while (acting.seconds() < mostSeconds && Double.isNaN(even)) {
+            while (reaction.seconds() < mostSeconds && Double.isNaN(even)) {
                 Thread.sleep(50);
-                List<OperationInfo> operations = acting.operations();
+                List<OperationInfo> operations = reaction.operations();
                 if (Double.isNaN(detected) && !operations.isEmpty()) {
-                    detected = acting.seconds();
+                    detected = reaction.seconds();
                 }
                 boolean done = operations.stream()
                         .anyMatch(one -> one.kind() == OperationInfo.Kind.SPLIT_SHARD
                                 && one.outcome() == OperationInfo.Outcome.DONE);
                 if (Double.isNaN(split) && done) {
-                    split = acting.seconds();
+                    split = reaction.seconds();
                 }
-                if (acting.hottest() <= GOAL) {
-                    even = acting.seconds();
+                if (reaction.hottest() <= GOAL) {
+                    even = reaction.seconds();
                 }
             }
             ElasticWatch.Phase during = new ElasticWatch.Phase("during", Double.NaN, loop.takeLatencyMicros());
             List<String> stalls = load.takeStalls();
             System.out.printf("%d times in which operations took longer than 100 ms%n", stalls.size());
             stalls.forEach(stall -> System.out.println("  " + stall));
-            ElasticWatch.Phase after = acting.measure("after", window);
+            ElasticWatch.Phase after = reaction.measure("after", window);
             Thread.sleep(SETTLING.toMillis());
-            ElasticWatch.Phase settled = acting.measure("settled", window);
+            ElasticWatch.Phase settled = reaction.measure("settled", window);
             failed += loop.stopAndCountFailed();
             System.out.printf(
                     Locale.ROOT,
@@ -137,7 +140,7 @@ final class HotShardRun {
                     split,
                     GOAL,
                     even,
-                    acting.hottest());
+                    reaction.hottest());
             System.out.printf(
                     Locale.ROOT,
                     "%s: throughput %.2f times that before, %.2f once settled; longest operation before"
@@ -151,11 +154,11 @@ final class HotShardRun {
                     after.micros().getMaxValue() / 1e3,
                     settled.micros().getMaxValue() / 1e3,
                     failed,
-                    acting.leaders(),
+                    reaction.leaders(),
                     view.shards().size(),
-                    acting.operations().size());
-            acting.sayWhyNothingWasDone();
-            acting.operations()
+                    reaction.operations().size());
+            reaction.printReasonsForInaction();
+            reaction.operations()
                     .forEach(one -> System.out.println("  " + one.started() + " "
                             + one.ended()
                                     .map(end ->

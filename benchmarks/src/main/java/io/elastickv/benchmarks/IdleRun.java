@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 
-/** What a cluster costs that nobody uses. */
+/** Measures the CPU usage of an idle cluster. */
 record IdleRun(Duration warmup, Duration window, int rounds) {
 
     void run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {

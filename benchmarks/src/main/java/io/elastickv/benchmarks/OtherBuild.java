@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The library of another commit in this process, from its jar of the benchmarks. Only the API and the log are shared
- * with it.
+ * Loads the library of another commit into this process from that commit's benchmark jar. Only the API and SLF4J
+ * classes are shared with this build.
  */
 final class OtherBuild extends URLClassLoader {
     OtherBuild(Path jar) throws IOException {

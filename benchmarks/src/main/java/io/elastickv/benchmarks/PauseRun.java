@@ -12,8 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Everything that automation does to shards, one thing at a time, again and again, under a load that leaves processors
- * free: what each costs by itself, apart from what comes of many at once and of code that runs for the first time.
+ * Measures the pause caused by each kind of placement operation. The operations run one at a time and repeatedly, under
+ * a load that leaves spare CPU capacity. This separates the cost of each operation from the effects of concurrent
+ * operations and of code that runs for the first time.
  */
 final class PauseRun {
 
@@ -32,7 +33,7 @@ final class PauseRun {
         this.rounds = rounds;
     }
 
-    /** Returns how many operations failed. */
+    /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory) throws InterruptedException {
         try (ElasticProcesses cluster = new ElasticProcesses(directory, 4, Map.of())) {
             ClusterView view = cluster.client().cluster();
@@ -44,24 +45,24 @@ final class PauseRun {
             ClosedLoop loop = new ClosedLoop(load::start, outstanding, Long.MAX_VALUE, mostPerSecond);
             Thread.sleep(warming.toMillis());
             loop.measure();
-            Map<String, Pauses> deeds = new LinkedHashMap<>();
+            Map<String, Pauses> pausesByAction = new LinkedHashMap<>();
             for (int round = 0; round < rounds; round++) {
                 int shard = view.shards().get(round % view.shards().size()).id();
-                watch(deeds, loop, "leadership handed over", () -> handOver(view, admin, shard));
-                watch(deeds, loop, "follower moved", () -> move(view, admin, shard, false));
-                watch(deeds, loop, "leader moved", () -> move(view, admin, shard, true));
-                watch(deeds, loop, "split", () -> split(view, admin, shard));
-                watch(deeds, loop, "merge", () -> admin.mergeShards(shard, TIMEOUT));
+                watch(pausesByAction, loop, "leadership handed over", () -> handOver(view, admin, shard));
+                watch(pausesByAction, loop, "follower moved", () -> move(view, admin, shard, false));
+                watch(pausesByAction, loop, "leader moved", () -> move(view, admin, shard, true));
+                watch(pausesByAction, loop, "split", () -> split(view, admin, shard));
+                watch(pausesByAction, loop, "merge", () -> admin.mergeShards(shard, TIMEOUT));
             }
-            deeds.forEach((name, pauses) -> System.out.println(name + ": " + pauses.summary()));
+            pausesByAction.forEach((name, pauses) -> System.out.println(name + ": " + pauses.summary()));
             return failed + loop.stopAndCountFailed();
         }
     }
 
-    private static void watch(Map<String, Pauses> deeds, ClosedLoop loop, String name, Pauses.Deed deed)
+    private static void watch(Map<String, Pauses> pausesByAction, ClosedLoop loop, String name, Pauses.Action action)
             throws InterruptedException {
         System.out.println(name + ": "
-                + deeds.computeIfAbsent(name, any -> new Pauses(loop)).during(deed));
+                + pausesByAction.computeIfAbsent(name, any -> new Pauses(loop)).during(action));
     }
 
     private static ShardInfo shard(ClusterView view, int id) {
@@ -72,7 +73,7 @@ final class PauseRun {
     }
 
     private static String leader(ShardInfo shard) {
-        return shard.leader().orElseThrow(() -> new IllegalStateException("nobody leads shard " + shard.id()));
+        return shard.leader().orElseThrow(() -> new IllegalStateException("shard " + shard.id() + " has no leader"));
     }
 
     private static String follower(ShardInfo shard) {

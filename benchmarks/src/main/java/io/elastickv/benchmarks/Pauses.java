@@ -6,19 +6,19 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What operations notice of something that is done to the cluster again and again: the longest one meanwhile, beside
- * the longest in as long a time a moment later, when nothing is done. Not thread-safe.
+ * Measures how a repeated action on the cluster affects latency. For each repetition, the highest latency during the
+ * action is compared with the highest latency in an equally long quiet period shortly afterwards. Not thread-safe.
  */
 final class Pauses {
 
-    /** At least as long is watched, so that what follows soon counts too. */
+    /** The minimum observation time, so that effects shortly after the action are included. */
     private static final long LEAST_MILLIS = 500;
-    /** Until what a deed leaves behind is tidied up. */
+    /** The time allowed for the cluster to clean up after an action, before the quiet period starts. */
     private static final long REST_MILLIS = 1_000;
 
-    /** Something that is done to a cluster. */
-    interface Deed {
-        /** Returns when it is done. */
+    /** An action on the cluster. */
+    interface Action {
+        /** Performs the action and returns when it is complete. */
         void run() throws InterruptedException;
     }
 
@@ -27,16 +27,16 @@ final class Pauses {
     private final List<Double> meanwhile = new ArrayList<>();
     private final List<Double> otherwise = new ArrayList<>();
 
-    /** Of the operations of this loop, whose durations nobody else takes meanwhile. */
+    /** Measures the operations of {@code loop}. No other code may take the loop's latencies in the meantime. */
     Pauses(ClosedLoop loop) {
         this.loop = loop;
     }
 
-    /** Does it once more; what was seen, in a line. */
-    String during(Deed deed) throws InterruptedException {
+    /** Performs the action once and returns a one-line description of the result. */
+    String during(Action action) throws InterruptedException {
         loop.takeLatencyMicros();
         long startNanos = System.nanoTime();
-        deed.run();
+        action.run();
         double millis = millisSince(startNanos);
         Thread.sleep(Math.max(0, LEAST_MILLIS - (long) millis));
         long watchedMillis = (long) millisSince(startNanos);
@@ -54,7 +54,7 @@ final class Pauses {
                 last(otherwise));
     }
 
-    /** All of them. */
+    /** Returns a one-line summary of all repetitions. */
     String summary() {
         int half = meanwhile.size() / 2;
         return String.format(

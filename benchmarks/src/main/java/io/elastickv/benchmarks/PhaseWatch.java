@@ -11,15 +11,15 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at a {@link ClosedLoop} a hundred times a second, asks in which phase the run is, and counts what ended
- * meanwhile for that phase. A thread of its own until it is closed.
+ * Samples a {@link ClosedLoop} 100 times per second and attributes the completed operations to the benchmark's current
+ * phase. Sampling runs on a dedicated thread until this object is closed.
  */
 final class PhaseWatch implements AutoCloseable {
 
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** What happened in one phase. Confined to the watch until that is closed. */
+    /** The measurements of one phase. Only the sampling thread may access them until the watch is closed. */
     static final class Phase {
 
         private final Histogram micros = new Histogram(TimeUnit.MINUTES.toMicros(2), 3);
@@ -35,27 +35,30 @@ final class PhaseWatch implements AutoCloseable {
             longestPauseNanos = Math.max(longestPauseNanos, sinceProgressNanos);
         }
 
-        /** How long it lasted, in seconds. */
+        /** Returns the duration of the phase in seconds. */
         double seconds() {
             return nanos / 1e9;
         }
 
-        /** How many operations succeeded in it, per second. */
+        /** Returns the number of successful operations per second. */
         double perSecond() {
             return nanos == 0 ? Double.NaN : operations * 1e9 / nanos;
         }
 
-        /** A percentile of the durations, in microseconds. */
+        /** Returns a latency percentile in microseconds. */
         double micros(double percentile) {
             return micros.getTotalCount() == 0 ? Double.NaN : micros.getValueAtPercentile(percentile);
         }
 
-        /** The longest time in which no operation succeeded, in milliseconds. */
+        /** Returns the longest interval without a successful operation, in milliseconds. */
         double longestPauseMillis() {
             return longestPauseNanos / 1e6;
         }
 
-        /** The fewest operations that succeeded in any second that ended in it; negative if it was shorter. */
+        /**
+         * Returns the lowest number of successful operations in any one-second window that ended in this phase, or a
+         * negative value if there was no such window.
+         */
         long leastInASecond() {
             return leastInASecond == Long.MAX_VALUE ? -1 : leastInASecond;
         }
@@ -75,7 +78,7 @@ final class PhaseWatch implements AutoCloseable {
         }
     }
 
-    /** The head of a table of {@link Phase#line}. */
+    /** The table header for the rows that {@link Phase#line} returns. */
     static final String HEADER = String.format(
             Locale.ROOT,
             "%-28s %8s %9s %8s %8s %9s %16s %14s",
@@ -98,9 +101,9 @@ final class PhaseWatch implements AutoCloseable {
     private volatile boolean stop;
 
     /**
-     * Begins to watch.
+     * Starts sampling.
      *
-     * @param current the name of the phase that the run is in now; cheap
+     * @param current supplies the name of the current phase; it is called for every sample and must be cheap
      */
     PhaseWatch(ClosedLoop loop, Supplier<String> current) {
         this.loop = loop;
@@ -138,14 +141,14 @@ final class PhaseWatch implements AutoCloseable {
         }
     }
 
-    /** Ends the watch; what happened in the phase with this name, null if it was not seen. */
+    /** Stops sampling and returns the measurements of the named phase, or null if the phase never occurred. */
     @Nullable
     Phase phase(String name) {
         close();
         return phases.get(name);
     }
 
-    /** Ends the watch; all that happened. */
+    /** Stops sampling and returns the measurements of the whole run. */
     Phase whole() {
         close();
         return whole;

@@ -7,7 +7,7 @@ import java.lang.management.MemoryUsage;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What this process has used. */
+/** Reports the CPU and memory usage of this process. */
 final class ProcessUsage {
 
     private static final OperatingSystemMXBean SYSTEM =
@@ -15,34 +15,35 @@ final class ProcessUsage {
 
     private ProcessUsage() {}
 
-    /** The processor time of all threads, in nanoseconds. */
+    /** Returns the CPU time of all threads in nanoseconds. */
     static long cpuNanos() {
         return SYSTEM.getProcessCpuTime();
     }
 
-    /** The share of the whole machine's processors that is busy now, by anybody, from 0 to 1; negative if unknown. */
+    /** Returns the recent CPU utilization of the whole machine, from 0 to 1, or a negative value if it is unknown. */
     static double machineLoad() {
         return SYSTEM.getCpuLoad();
     }
 
-    /** Whether all of the heap is resident from the start, so that what grows is something else. */
+    /** Returns whether the whole heap is resident from the start. If so, any growth of resident memory is off-heap. */
     static boolean heapIsResident() {
         return ManagementFactory.getRuntimeMXBean().getInputArguments().contains("-XX:+AlwaysPreTouch");
     }
 
     /**
-     * Memory, in bytes.
+     * The memory usage of the process in bytes.
      *
-     * @param heapUsed live objects, right after a collection
-     * @param heapCommitted heap taken from the system, resident as far as it was used
-     * @param resident VmRSS; -1 if the system doesn't say
-     * @param anonymous RssAnon and RssShmem: the part that is not a mapped file; -1 if the system doesn't say
+     * @param heapUsed the size of the live objects, measured directly after a garbage collection
+     * @param heapCommitted the committed heap, of which only the pages that have been used are resident
+     * @param resident VmRSS, or -1 if the system does not report it
+     * @param anonymous the resident memory that is not a mapped file (RssAnon plus RssShmem), or -1 if the system does
+     *     not report it
      */
     record Memory(long heapUsed, long heapCommitted, long resident, long anonymous) {
 
-        /** Collects garbage, then looks. */
+        /** Runs the garbage collector and then measures the memory usage. */
         static Memory now() {
-            // Twice: what the first frees through cleaners is gone in the second.
+            // Collect twice, because objects that have cleaners are freed only by the second collection.
             System.gc();
             System.gc();
             MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
@@ -66,7 +67,7 @@ final class ProcessUsage {
                     }
                 }
             } catch (IOException e) {
-                // Not Linux.
+                // This system is not Linux.
             }
             return -1;
         }

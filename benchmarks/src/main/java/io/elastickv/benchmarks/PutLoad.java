@@ -6,7 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** Fills a cluster, then puts keys at random, each through the node that led the key's shard at the beginning. */
+/**
+ * Fills a cluster and then writes random keys. Each put is sent to the node that led the key's shard when the load
+ * started.
+ */
 final class PutLoad {
 
     private static final int VALUES = 256;
@@ -27,7 +30,7 @@ final class PutLoad {
         }
     }
 
-    /** Writes each key once; returns how many failed. */
+    /** Writes each key once and returns the number of failed writes. */
     long fill() throws InterruptedException {
         AsyncKeyValueStore store = cluster.store(0);
         long startNanos = System.nanoTime();
@@ -44,14 +47,15 @@ final class PutLoad {
     }
 
     /**
-     * Begins to put, with {@code outstanding} under way, until the loop is stopped.
+     * Starts a load that keeps {@code outstanding} puts in flight until the returned loop is stopped.
      *
-     * @param spared a node that may go away meanwhile: only keys whose shards others lead are put; -1 for none
+     * @param avoidedNode the index of a node that may be stopped during the load, or -1 for none; keys whose shards
+     *     this node leads are not written
      */
-    ClosedLoop begin(int outstanding, int spared) {
+    ClosedLoop begin(int outstanding, int avoidedNode) {
         leaders = cluster.leaders(keys);
         used = IntStream.range(0, keys.length)
-                .filter(key -> leaders[key] != spared)
+                .filter(key -> leaders[key] != avoidedNode)
                 .toArray();
         return new ClosedLoop(this::put, outstanding, Long.MAX_VALUE);
     }
@@ -61,18 +65,18 @@ final class PutLoad {
         return cluster.store(leaders[key]).put(keys[key], value(index));
     }
 
-    /** Ends a load; returns how many operations failed. */
+    /** Stops a load and returns the number of failed operations. */
     long end(ClosedLoop loop) throws InterruptedException {
         loop.stop();
         return report(loop, loop.awaitEnd(30, TimeUnit.SECONDS));
     }
 
-    /** Some of the keys, for samples. */
+    /** Returns one of the keys, for spot checks. The index wraps around. */
     Bytes key(int index) {
         return keys[Math.floorMod(index, keys.length)];
     }
 
-    /** Prints what went wrong, if anything; returns how much. */
+    /** Prints any failures and returns their number. */
     static long report(ClosedLoop loop, boolean ended) {
         if (loop.failed() > 0) {
             System.out.println("FAILED operations, by error: " + loop.failures());

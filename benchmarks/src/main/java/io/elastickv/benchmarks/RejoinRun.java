@@ -24,13 +24,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes entries; then, under a load of puts to shards that other nodes lead, a node loses its directory and is started
- * again without it: how fast it gets its replicas back, and what the puts notice.
+ * Measures how fast a node recovers its replicas after losing its data, and how the recovery affects puts. After the
+ * entries are written, one node is stopped and restarted with an empty directory. Meanwhile, puts are sent to the
+ * shards that the other nodes lead.
  *
- * @param entries how many
- * @param valueBytes the size of values
- * @param outstanding how many puts are under way
- * @param window how long the phases last that are compared with
+ * @param entries the number of entries written before the measurement
+ * @param valueBytes the size of each value
+ * @param outstanding the number of puts in flight
+ * @param window the duration of each phase that the recovery is compared with
  */
 record RejoinRun(int entries, int valueBytes, int outstanding, Duration window) {
 
@@ -42,7 +43,7 @@ record RejoinRun(int entries, int valueBytes, int outstanding, Duration window) 
     private static final String REJOIN = "while it catches up";
     private static final String AFTER = "after";
 
-    /** Runs it and prints the results; returns how many operations failed. */
+    /** Runs the benchmark, prints the results and returns the number of failed operations. */
     long run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
         try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
             PutLoad load = new PutLoad(cluster, entries, valueBytes);
@@ -86,7 +87,10 @@ record RejoinRun(int entries, int valueBytes, int outstanding, Duration window) 
         phase.set("");
     }
 
-    /** Waits until the node has replicas of all shards again that are as far as the load lets them be. */
+    /**
+     * Waits until the node has a replica of every shard again, and each replica lags no more than the load makes
+     * unavoidable.
+     */
     private void awaitReplicas(BenchmarkCluster cluster, AtomicReference<String> refused)
             throws InterruptedException, TimeoutException {
         ClusterView view = cluster.node(0).cluster();
@@ -114,7 +118,7 @@ record RejoinRun(int entries, int valueBytes, int outstanding, Duration window) 
                             && replica.matchIndex() > 0
                             && replica.lag() <= 2L * outstanding);
         } catch (ElastickvException e) {
-            return false; // asked again
+            return false; // The caller checks again.
         }
     }
 
@@ -154,7 +158,7 @@ record RejoinRun(int entries, int valueBytes, int outstanding, Duration window) 
                 phase.micros(99) / before.micros(99));
     }
 
-    /** Of some keys, how many the node does not have itself. */
+    /** Checks a sample of keys and returns how many are missing from the restarted node's own replicas. */
     private static long missing(BenchmarkCluster cluster, PutLoad load) {
         long missing = 0;
         for (int i = 0; i < CHECKED; i++) {

@@ -11,18 +11,18 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Writes entries, closes all nodes and starts all of them: how long until every shard has taken a write and answered a
- * read. Without the start of JVMs, since the nodes are in this one.
+ * Measures the time from a restart of all nodes until every shard has served a write and a read. JVM startup is not
+ * included, because the nodes run in this JVM.
  *
- * @param entries how many
- * @param valueBytes the size of values
- * @param rounds how often
+ * @param entries the number of entries written before the first restart
+ * @param valueBytes the size of each value
+ * @param rounds the number of restarts
  */
 record RestartRun(int entries, int valueBytes, int rounds) {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(5);
 
-    /** Runs it and prints the results; returns how many operations failed. */
+    /** Runs the benchmark, prints the results and returns the number of failed operations. */
     long run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
         try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
             PutLoad load = new PutLoad(cluster, entries, valueBytes);
@@ -62,7 +62,7 @@ record RestartRun(int entries, int valueBytes, int rounds) {
         }
     }
 
-    /** As processes of their own would. */
+    /** Starts the nodes in parallel, as separate processes would start. */
     private static void startAllAtOnce(BenchmarkCluster cluster) {
         List<CompletableFuture<Void>> starts = new ArrayList<>();
         for (int i = 0; i < cluster.size(); i++) {
@@ -74,14 +74,14 @@ record RestartRun(int entries, int valueBytes, int rounds) {
     }
 
     private static void writeAndReadEachShard(BenchmarkCluster cluster) {
-        cluster.node(0).awaitReady(PATIENCE);
-        var store = cluster.store(0).withTimeout(PATIENCE);
+        cluster.node(0).awaitReady(WAIT_TIMEOUT);
+        var store = cluster.store(0).withTimeout(WAIT_TIMEOUT);
         List<CompletableFuture<?>> ends = new ArrayList<>();
         for (ShardInfo shard : cluster.node(0).cluster().shards()) {
             Bytes key = keyOf(cluster, shard.id());
             ends.add(store.put(key, key).thenCompose(version -> store.get(key)).thenAccept(found -> {
                 if (found.isEmpty()) {
-                    throw new IllegalStateException("a key that was written is not there");
+                    throw new IllegalStateException("a key that was written earlier is missing");
                 }
             }));
         }

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What several rounds have measured of one thing. */
+/** The values of one metric from several repetitions of a measurement. */
 final class Samples {
 
     private final List<Double> values = new ArrayList<>();
@@ -18,7 +18,7 @@ final class Samples {
         return (values.get((values.size() - 1) / 2) + values.get(values.size() / 2)) / 2;
     }
 
-    /** The median, and in brackets the least and the most. */
+    /** Returns the median, followed by the minimum and maximum in parentheses. */
     @Override
     public String toString() {
         return String.format(

@@ -17,17 +17,20 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Under load: three processes become five, two of them leave in good order, and one is killed for good. */
+/**
+ * Measures scaling under load. The cluster grows from three processes to five, drains two of them, adds another, and
+ * then permanently loses one to SIGKILL.
+ */
 final class ScaleRun {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(3);
     private static final int KEYS = 100_000;
     private static final int SHARDS = 16;
     private static final int SLOTS = 16384;
     private static final int SERVING_SECONDS = 15;
     /**
-     * A shard as the cluster was formed with. The load is uniform, so slots say how much there is of it, and of the
-     * data.
+     * The number of slots in an initial shard, which is the unit for shard sizes. The load is uniform, so a shard's
+     * load and data are proportional to its slots.
      */
     private static final double SLOTS_OF_SHARD = (double) SLOTS / SHARDS;
 
@@ -41,7 +44,7 @@ final class ScaleRun {
         this.window = window;
     }
 
-    /** Returns how many operations failed. */
+    /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory) throws InterruptedException {
         Map<String, String> settings = Map.of("shards", "" + SHARDS, "replaceAfterMillis", "10000");
         try (ElasticProcesses cluster = new ElasticProcesses(directory, 3, settings)) {
@@ -71,7 +74,7 @@ final class ScaleRun {
             double held = leaving.stream().mapToDouble(this::held).sum();
             phase(view, loop, before, "5 to 3 nodes, drained", held, () -> {
                 for (String name : leaving) {
-                    admin.drainNode(name, PATIENCE);
+                    admin.drainNode(name, WAIT_TIMEOUT);
                     cluster.close(name);
                 }
                 await(view, "even", () -> even(view, 3));
@@ -98,17 +101,18 @@ final class ScaleRun {
         }
     }
 
-    private interface Act {
+    private interface Action {
         void run() throws InterruptedException;
     }
 
-    private void phase(ClusterView view, ClosedLoop loop, ElasticWatch.Phase before, String name, double least, Act act)
+    private void phase(
+            ClusterView view, ClosedLoop loop, ElasticWatch.Phase before, String name, double least, Action action)
             throws InterruptedException {
         ElasticWatch watch = new ElasticWatch(view, loop);
         loop.takeLatencyMicros();
         long succeeded = loop.succeeded();
         long failedBefore = loop.failed();
-        act.run();
+        action.run();
         double seconds = watch.seconds();
         ElasticWatch.Phase during =
                 new ElasticWatch.Phase(name, (loop.succeeded() - succeeded) / seconds, loop.takeLatencyMicros());
@@ -161,13 +165,16 @@ final class ScaleRun {
         return shard.slots().stream().mapToInt(SlotRange::size).sum() / SLOTS_OF_SHARD;
     }
 
-    /** How large a shard was when the phase began, or is now if there was none; 0 for the catalog. */
+    /**
+     * Returns a shard's size at the start of the phase, or its current size if the shard is new. Returns 0 for the
+     * catalog.
+     */
     private double size(ClusterView view, int id) {
         ShardInfo shard = placed.getOrDefault(id, placement(view).get(id));
         return shard == null ? 0 : size(shard);
     }
 
-    /** How many shards' replicas a node had when the last phase ended. */
+    /** Returns the total size of a node's replicas at the end of the previous phase, in units of an initial shard. */
     private double held(String node) {
         return placed.values().stream()
                 .filter(shard -> shard.replicas().contains(node))
@@ -175,7 +182,7 @@ final class ScaleRun {
                 .sum();
     }
 
-    /** What each node leads, in terms of the mean. */
+    /** Returns the size of the shards that each node leads, as a multiple of the mean. */
     private static Map<String, Double> led(ClusterView view) {
         Map<String, Double> led = new TreeMap<>();
         for (ShardInfo shard : view.shards()) {
@@ -190,7 +197,9 @@ final class ScaleRun {
         return led(view).values().stream().allMatch(share -> Math.abs(share - 1) <= part);
     }
 
-    /** Whether replicas and leaders are spread over so many nodes, as evenly as moves of whole shards can do it. */
+    /**
+     * Returns whether replicas and leaders are spread over {@code nodes} nodes as evenly as moving whole shards allows.
+     */
     private static boolean even(ClusterView view, int nodes) {
         Map<String, Double> leaders = new HashMap<>();
         Map<String, Double> replicas = new HashMap<>();
@@ -218,10 +227,10 @@ final class ScaleRun {
     }
 
     private static void await(ClusterView view, String what, Condition condition) throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+        long deadlineNanos = System.nanoTime() + WAIT_TIMEOUT.toNanos();
         while (!condition.holds()) {
             if (System.nanoTime() - deadlineNanos > 0) {
-                System.out.println("NOT REACHED within " + PATIENCE + ": " + what);
+                System.out.println("NOT REACHED within " + WAIT_TIMEOUT + ": " + what);
                 System.out.println(view.plan(Duration.ofSeconds(10)));
                 view.loads(Duration.ofSeconds(10)).nodes().forEach(System.out::println);
                 return;

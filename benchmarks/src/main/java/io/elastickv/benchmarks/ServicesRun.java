@@ -26,7 +26,10 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/** What maps, functions, locks, transactions and watches cost, each against plain puts through the same nodes. */
+/**
+ * Measures the cost of maps, functions, locks, transactions and watches, each relative to plain puts through the same
+ * nodes.
+ */
 final class ServicesRun {
     private static final int BOUND = 10_000;
     private static final int CONTENDERS = 16;
@@ -39,7 +42,7 @@ final class ServicesRun {
     private final int outstanding;
     private final List<ElastickvNode> nodes = new ArrayList<>();
 
-    /** For calls that block. */
+    /** Runs the operations that block. */
     private final ExecutorService caller = Executors.newSingleThreadExecutor();
 
     ServicesRun(Turns turns, int keyCount, int valueBytes, int outstanding) {
@@ -49,7 +52,7 @@ final class ServicesRun {
         this.outstanding = outstanding;
     }
 
-    /** Returns how many operations failed. */
+    /** Runs the benchmark and returns the number of failed operations. */
     long run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
         try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
             IntStream.range(0, cluster.size()).mapToObj(cluster::node).forEach(nodes::add);
@@ -130,7 +133,7 @@ final class ServicesRun {
     private void alone(ElastickvNode node) throws InterruptedException {
         KeyValueStore store = node.store();
         Bytes here = Bytes.utf8("{a}");
-        Bytes there = Bytes.utf8("{b}"); // slots 15495 and 3300
+        Bytes there = Bytes.utf8("{b}"); // The two keys are in slots 15495 and 3300.
         FencedLock lock = node.coordination().lock("{a}");
         turns.compare(
                 "lock and unlock against two puts",
@@ -163,7 +166,7 @@ final class ServicesRun {
         System.out.println("  the watcher was reset " + resets + " times");
     }
 
-    /** Returns how many events have not arrived. */
+    /** Measures event delivery to many watchers and returns the number of events that did not arrive. */
     private long manyWatchers() throws InterruptedException {
         List<DistributedMap<Long, Bytes>> maps = nodes.stream()
                 .map(node -> node.map("w", Codecs.int64(), Codecs.bytes()))

@@ -6,13 +6,14 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The same uniform load on a cluster and on one with twice its nodes, in turns: how much more the larger one serves.
+ * Measures the speedup from doubling the number of nodes. The same uniform load runs alternately on the smaller and the
+ * larger cluster.
  */
 record SpeedupRun(int nodes, int outstanding, CpuQuota quota, Duration warming, Duration window, int rounds) {
 
     private static final int KEYS = 20_000;
 
-    /** Returns how many operations failed. */
+    /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory) throws InterruptedException {
         Samples small = new Samples();
         Samples large = new Samples();

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
-/** A shard with many entries is split under light load: how long writes wait. */
+/** Measures how long writes wait while a shard with many entries is split under light load. */
 final class SplitRun {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -27,7 +27,7 @@ final class SplitRun {
         this.window = window;
     }
 
-    /** Returns how many operations failed. */
+    /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory) throws InterruptedException {
         try (ElasticProcesses cluster = new ElasticProcesses(directory, 3, Map.of("shards", "1"))) {
             ClusterView view = cluster.client().cluster();
@@ -45,7 +45,7 @@ final class SplitRun {
             for (int round = 0; round < rounds; round++) {
                 ShardInfo largest = view.shards().get(0);
                 int slots = largest.slots().get(0).size();
-                // Little goes, so that each split is one of about as many entries.
+                // Split off only a small part, so that the shard has about the same number of entries at each split.
                 int first = largest.slots().get(0).first() + slots - slots / PART;
                 String seen = pauses.during(() -> admin.splitShard(largest.id(), first, TIMEOUT));
                 System.out.printf("split %d: %s%n", round + 1, seen);

@@ -12,17 +12,17 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * Puts and gets, each with several numbers of outstanding operations, how often each node synced its log meanwhile and
- * how many writes shared a sync, and what this machine needs for a synced append and a loopback round trip, to compare
- * with.
+ * Measures the throughput and latency of puts and gets at several levels of concurrency. Also reports each node's rate
+ * of log syncs and the number of writes per sync. For comparison, the run first measures a synced append and a loopback
+ * round trip on this machine.
  *
- * @param kinds which operations
- * @param outstanding how many operations are under way at a time
- * @param vias which node is asked
- * @param warmup how long each measurement runs before it counts
- * @param window how long it counts
- * @param keyCount how many different keys
- * @param valueBytes the size of values
+ * @param kinds the operations to measure
+ * @param outstanding the numbers of in-flight operations to measure with
+ * @param vias the ways of choosing the node that receives a request
+ * @param warmup the warm-up time before each measurement
+ * @param window the duration of each measurement
+ * @param keyCount the number of distinct keys
+ * @param valueBytes the size of each value
  */
 record ThroughputRun(
         List<Kind> kinds,
@@ -39,21 +39,21 @@ record ThroughputRun(
     private static final int FILL_OUTSTANDING = 256;
     private static final int VALUES = 256;
 
-    /** An operation. */
+    /** The operation to measure. */
     enum Kind {
         PUT,
         GET
     }
 
-    /** Which node is asked. */
+    /** Selects the node that receives a request. */
     enum Via {
-        /** The one that leads the key's shard. */
+        /** The leader of the key's shard. */
         LEADER,
-        /** Any, at random. */
+        /** A random node. */
         RANDOM
     }
 
-    /** Runs everything and prints the results; returns how many operations failed. */
+    /** Runs all measurements, prints the results and returns the number of failed operations. */
     long run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
         long syncNanos = Baselines.appendAndSync(directory, BASELINE).getValueAtPercentile(50);
         Histogram loopback = Baselines.pingPong(BASELINE);
@@ -87,7 +87,7 @@ record ThroughputRun(
         return failed;
     }
 
-    /** Writes each key once, so that gets find values and puts overwrite. */
+    /** Writes each key once, so that gets find a value and puts overwrite a value. */
     private static long fill(BenchmarkCluster cluster, Bytes[] keys, Bytes[] values) throws InterruptedException {
         AsyncKeyValueStore store = cluster.stores().get(0);
         ClosedLoop loop = new ClosedLoop(
@@ -120,7 +120,7 @@ record ThroughputRun(
         TimeUnit.NANOSECONDS.sleep(window.toNanos());
         long operations = loop.succeeded() + loop.failed() - startCount;
         long cpuNanos = ProcessUsage.cpuNanos() - startCpu;
-        // Every write is in the log of every node: per node both numbers are about the same.
+        // Every node logs every write, so all nodes have about the same number of syncs and of writes per sync.
         double syncs = (double) (cluster.logSyncs() - startSyncs) / cluster.size();
         long nanos = System.nanoTime() - startNanos;
         loop.stop();
@@ -153,13 +153,13 @@ record ThroughputRun(
         }
         return store.get(key).thenApply(found -> {
             if (found.isEmpty()) {
-                throw new IllegalStateException("a key that was written is not there");
+                throw new IllegalStateException("a key that was written earlier is missing");
             }
             return found;
         });
     }
 
-    /** Prints what went wrong, if anything; returns how much. */
+    /** Prints any failures and returns their number. */
     private static long report(ClosedLoop loop, boolean ended) {
         if (loop.failed() > 0) {
             System.out.println("FAILED operations, by error: " + loop.failures());

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Compares two loads that take turns, so that whatever else the machine does hits both. */
+/** Compares two loads by running them alternately, so that other activity on the machine affects both equally. */
 final class Turns {
     private final Duration warmup;
     private final Duration window;
@@ -20,7 +20,7 @@ final class Turns {
         this.rounds = rounds;
     }
 
-    /** Prints the medians of both rates and of their ratio. */
+    /** Measures both loads and prints the median of each rate and the median of their ratio. */
     void compare(String what, Supplier<ClosedLoop> measured, Supplier<ClosedLoop> baseline)
             throws InterruptedException {
         rate(measured, warmup);
@@ -55,7 +55,7 @@ final class Turns {
         return rate;
     }
 
-    /** How many operations have failed. */
+    /** Returns the number of operations that have failed. */
     long failed() {
         return failed;
     }

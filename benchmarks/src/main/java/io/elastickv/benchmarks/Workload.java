@@ -5,20 +5,22 @@ import io.elastickv.api.UnsafeBytes;
 import java.nio.ByteBuffer;
 import java.util.Locale;
 
-/** Keys and values that follow from a number, so that what is read can be checked without having been kept. */
+/** Derives keys and values from an index, so that a benchmark can verify a value without storing a copy of it. */
 final class Workload {
 
-    /** The size of a key. */
+    /** The size of a key in bytes. */
     static final int KEY_BYTES = 16;
 
     private Workload() {}
 
-    /** The key with {@code index}: {@link #KEY_BYTES} hexadecimal digits, different for each index. */
+    /**
+     * Returns the key for {@code index}. The key has {@link #KEY_BYTES} hexadecimal digits and differs for each index.
+     */
     static Bytes key(long index) {
         return Bytes.utf8(String.format(Locale.ROOT, "%016x", mix(index)));
     }
 
-    /** The keys with the indices 0 to {@code count}, excluded. */
+    /** Returns the keys for the indices from 0 to {@code count - 1}. */
     static Bytes[] keys(int count) {
         Bytes[] keys = new Bytes[count];
         for (int i = 0; i < count; i++) {
@@ -27,7 +29,7 @@ final class Workload {
         return keys;
     }
 
-    /** The value that belongs to {@code index}. */
+    /** Returns the value for {@code index}. */
     static Bytes value(long index, int size) {
         ByteBuffer bytes = ByteBuffer.allocate((size + Long.BYTES - 1) / Long.BYTES * Long.BYTES);
         for (long word = mix(~index); bytes.hasRemaining(); word = mix(word)) {
@@ -36,7 +38,10 @@ final class Workload {
         return size == bytes.capacity() ? UnsafeBytes.wrap(bytes.array()) : Bytes.copyOf(bytes.array(), 0, size);
     }
 
-    /** A permutation of all longs: the finalizer of SplitMix64 (Steele, Lea, Flood: Fast Splittable PRNGs, 2014). */
+    /**
+     * Scrambles a number with the finalizer of SplitMix64, which is a permutation of all longs (Steele, Lea and Flood:
+     * Fast Splittable PRNGs, 2014).
+     */
     static long mix(long z) {
         long x = z + 0x9e3779b97f4a7c15L;
         x = (x ^ (x >>> 30)) * 0xbf58476d1ce4e5b9L;

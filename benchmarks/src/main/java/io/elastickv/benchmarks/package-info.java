@@ -1,7 +1,7 @@
 /**
- * Measures a whole cluster in one process.
+ * Benchmarks of a whole cluster, whose nodes run either in this process or in child processes.
  *
- * <p>Large because each measurement has a class.
+ * <p>Large because each benchmark has its own class.
  */
 @NullMarked
 package io.elastickv.benchmarks;

@@ -2,12 +2,15 @@ package io.elastickv.benchmarks;
 
 import java.util.concurrent.CompletableFuture;
 
-/** A store with three nodes in this process, each with a copy of everything. It ends with the process. */
+/**
+ * A store under test, with three nodes in this process that each hold all the data. The store runs until the process
+ * exits.
+ */
 interface Contender {
 
-    /** Writes through node 0, 1 or 2; fails unless the write is acknowledged. */
+    /** Writes a key through node 0, 1 or 2. The future fails unless the write is acknowledged. */
     CompletableFuture<?> put(int node, byte[] key, byte[] value);
 
-    /** Reads a key that was written. */
+    /** Reads a key that was written earlier. */
     CompletableFuture<byte[]> get(int node, byte[] key);
 }

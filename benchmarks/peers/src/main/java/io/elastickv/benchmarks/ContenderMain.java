@@ -11,10 +11,13 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Measures one store in a JVM of its own, for {@link PeersMain}. */
+/** Measures one store in a separate JVM on behalf of {@link PeersMain}. */
 final class ContenderMain {
 
-    /** In the run's directory: a line for each load with its name, operations a second and CPU microseconds of each. */
+    /**
+     * The results file in the run's directory. Each line has the name of a load, its operations per second and the CPU
+     * microseconds per operation.
+     */
     static final String RESULTS = "results.tsv";
 
     private static final int KEYS = 100_000;
@@ -31,9 +34,12 @@ final class ContenderMain {
         Arrays.setAll(keys, i -> Workload.key(i).toByteArray());
     }
 
-    /** Arguments: store, directory, seconds of warm-up, seconds of each measurement. */
+    /**
+     * Runs the measurement. The arguments are the store, the directory, the warm-up seconds and the seconds per
+     * measurement.
+     */
     public static void main(String[] args) throws IOException, InterruptedException {
-        // The stores have threads that would keep the JVM alive.
+        // Halt on failure, because the stores have threads that would keep the JVM alive.
         Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
             failure.printStackTrace();
             Runtime.getRuntime().halt(1);

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Elastickv with its defaults. */
+/** Elastickv with its default settings. */
 final class ElastickvContender implements Contender {
 
     private final List<AsyncKeyValueStore> stores;

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Hazelcast's IMap with two synchronous backups: neither linearizable nor durable. */
+/** Hazelcast's IMap with two synchronous backups. This configuration is neither linearizable nor durable. */
 final class HazelcastContender implements Contender {
 
     private final List<IMap<byte[], byte[]>> maps = new ArrayList<>();
@@ -27,7 +27,9 @@ final class HazelcastContender implements Contender {
         }
     }
 
-    /** On loopback only: no reports to its maker, and no search for a cloud's services. */
+    /**
+     * Returns a configuration that uses only the loopback interface, with usage reporting and cloud discovery disabled.
+     */
     private static Config config(int port, List<Integer> ports) {
         Config config = new Config()
                 .setProperty("hazelcast.logging.type", "none")

@@ -13,12 +13,13 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Measures Elastickv beside other embeddable stores: in turns, each time in a new JVM. */
+/** Compares Elastickv with other embeddable stores. The stores are measured alternately, each time in a new JVM. */
 @Command(
         name = "elastickv-peers",
         mixinStandardHelpOptions = true,
         showDefaultValues = true,
-        description = "Puts and gets of 100 bytes through any of three nodes, for Elastickv and its peers.")
+        description = "Compares Elastickv with other embeddable stores, using puts and gets of 100 bytes "
+                + "through a random one of three nodes.")
 public final class PeersMain implements Callable<Integer> {
 
     enum Store {
@@ -32,7 +33,8 @@ public final class PeersMain implements Callable<Integer> {
             "-Xmx1g",
             "-XX:+AlwaysPreTouch",
             "-XX:+UseG1GC",
-            // With less, which is the default on two processors, a future starts a thread for each callback.
+            // With a parallelism below 2, which is the default on two processors, CompletableFuture starts a thread for
+            // each asynchronous callback.
             "-Djava.util.concurrent.ForkJoinPool.common.parallelism="
                     + Math.max(2, Runtime.getRuntime().availableProcessors() - 1),
             "--add-opens=java.base/java.lang=ALL-UNNAMED",
@@ -46,24 +48,30 @@ public final class PeersMain implements Callable<Integer> {
 
     private record Figures(Samples perSecond, Samples cpuMicros) {}
 
-    @Option(names = "--stores", split = ",", description = "The first is compared with the others.")
+    @Option(
+            names = "--stores",
+            split = ",",
+            description = "The stores to measure. The first store is compared with the others.")
     private List<Store> stores = List.of(Store.values());
 
     @Option(names = "--rounds", description = "How often each store is measured.")
     private int rounds = 3;
 
-    @Option(names = "--warmup", description = "Seconds of puts before they count; gets have a fifth of it.")
+    @Option(names = "--warmup", description = "The warm-up seconds for puts. Gets warm up for a fifth of this time.")
     private int warmup = 40;
 
     @Option(names = "--seconds", description = "How long each measurement lasts.")
     private int seconds = 5;
 
-    @Option(names = "--data", description = "Where files are written, in new directories.")
+    @Option(names = "--data", description = "The parent of the stores' data directories.")
     private Path data = Path.of(System.getProperty("java.io.tmpdir"));
 
     private final Map<String, Map<Store, Figures>> byLoad = new LinkedHashMap<>();
 
-    /** Exit code 0 if no operation failed, 1 if some did, 2 for a wrong command line. */
+    /**
+     * Runs the comparison. The exit code is 0 if all operations succeeded, 1 if some failed, and 2 if the command line
+     * is invalid.
+     */
     public static void main(String[] args) {
         System.exit(new CommandLine(new PeersMain())
                 .setCaseInsensitiveEnumValuesAllowed(true)
@@ -105,7 +113,7 @@ public final class PeersMain implements Callable<Integer> {
             List<String> command = new ArrayList<>();
             command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
             command.addAll(JVM_OPTIONS);
-            command.add("-Duser.home=" + directory); // RheaKV writes logs there
+            command.add("-Duser.home=" + directory); // RheaKV writes logs to the home directory.
             command.addAll(List.of("-cp", System.getProperty("java.class.path"), ContenderMain.class.getName()));
             command.addAll(List.of(store.name(), directory.toString(), "" + warmup, "" + seconds));
             Path output = directory.resolve("output");

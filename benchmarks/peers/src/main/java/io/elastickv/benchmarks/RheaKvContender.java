@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * RheaKV with Elastickv's guarantees (a synced log, ReadIndex), set up as it is fastest on few processors: one region,
- * its state in memory, shared timers.
+ * RheaKV configured with the same guarantees as Elastickv: a synced log and ReadIndex reads. The other settings are the
+ * fastest for a machine with few processors: one region, in-memory state and shared timers.
  */
 final class RheaKvContender implements Contender {
 
@@ -38,7 +38,7 @@ final class RheaKvContender implements Contender {
             }
             stores.add(store);
         }
-        // Waits for the election.
+        // Wait until a leader has been elected.
         stores.forEach(store -> store.getPlacementDriverClient().getLeader(Constants.DEFAULT_REGION_ID, true, 60_000));
     }
 
