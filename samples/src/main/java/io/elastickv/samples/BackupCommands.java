@@ -23,14 +23,14 @@ final class BackupCommands {
                 names = "--within",
                 paramLabel = "DURATION",
                 defaultValue = "1h",
-                description = "How long it may take, such as 30s or 1h. Default: ${DEFAULT-VALUE}")
+                description = "The time limit for the command, such as 30s or 1h. Default: ${DEFAULT-VALUE}")
         private Duration duration = Duration.ofHours(1);
     }
 
     @Command(
             name = "export",
             mixinStandardHelpOptions = true,
-            description = "Writes all that the cluster holds at one moment into a new file on this machine.")
+            description = "Writes a consistent snapshot of the whole cluster to a new file on this machine.")
     static final class Export implements Callable<Integer> {
 
         private final ClientSession session;
@@ -58,7 +58,7 @@ final class BackupCommands {
     @Command(
             name = "import",
             mixinStandardHelpOptions = true,
-            description = "Verifies a backup and writes its keys into the cluster, but for those that have expired.")
+            description = "Verifies a backup and writes its keys to the cluster. Expired keys are skipped.")
     static final class Import implements Callable<Integer> {
 
         private final ClientSession session;
@@ -68,7 +68,7 @@ final class BackupCommands {
 
         @Option(
                 names = "--over-existing",
-                description = "Replaces keys that the cluster has; without it, the cluster must be empty.")
+                description = "Overwrites keys that already exist. Without this option, the cluster must be empty.")
         private boolean overExisting;
 
         @Mixin

@@ -96,7 +96,7 @@ final class ClientCommands {
         @Parameters(index = "1", paramLabel = "VALUE")
         private String value = "";
 
-        @Option(names = "--ttl", paramLabel = "DURATION", description = "Lets the key expire after, such as, 10s.")
+        @Option(names = "--ttl", paramLabel = "DURATION", description = "The key's time to live, such as 10s.")
         private @Nullable Duration ttl;
 
         Put(ClientSession session) {
@@ -127,8 +127,9 @@ final class ClientCommands {
                 names = "--consistency",
                 paramLabel = "linearizable|local|stale=DURATION",
                 defaultValue = "linearizable",
-                description = "How fresh the value must be: as of now, whatever some replica has, or at most so old. "
-                        + "Default: ${DEFAULT-VALUE}")
+                description = "How fresh the value must be. linearizable returns the latest value, local returns the "
+                        + "value of any replica, and stale=DURATION returns a value that is at most DURATION out of"
+                        + " date. Default: ${DEFAULT-VALUE}")
         private ReadConsistency consistency = ReadConsistency.linearizable();
 
         Get(ClientSession session) {
@@ -173,7 +174,7 @@ final class ClientCommands {
     @Command(
             name = "scan",
             mixinStandardHelpOptions = true,
-            description = "Prints keys, one a line, in no particular order; a byte that is not printable as \\xNN.")
+            description = "Prints keys, one per line, in no particular order. Unprintable bytes are shown as \\xNN.")
     private static final class Scan implements Callable<Integer> {
 
         private final ClientSession session;
@@ -182,10 +183,13 @@ final class ClientCommands {
                 names = "--limit",
                 paramLabel = "N",
                 defaultValue = "1000",
-                description = "Ends after so many. Default: ${DEFAULT-VALUE}")
+                description = "The maximum number of keys to print. Default: ${DEFAULT-VALUE}")
         private long limit = 1_000;
 
-        @Option(names = "--prefix", paramLabel = "TEXT", description = "Only keys that begin so; all are looked at.")
+        @Option(
+                names = "--prefix",
+                paramLabel = "TEXT",
+                description = "Prints only keys that start with TEXT. All keys are still scanned.")
         private String prefix = "";
 
         Scan(ClientSession session) {
@@ -208,7 +212,7 @@ final class ClientCommands {
                     }
                     if (printed == limit) {
                         session.out().flush();
-                        session.err().println("there is more than --limit " + limit);
+                        session.err().println("more keys exist; output stopped at --limit " + limit);
                         return ExitCode.OK;
                     }
                     session.out().println(ClientArguments.printable(key));
@@ -220,7 +224,10 @@ final class ClientCommands {
         }
     }
 
-    @Command(name = "explain", mixinStandardHelpOptions = true, description = "Prints where a key lives.")
+    @Command(
+            name = "explain",
+            mixinStandardHelpOptions = true,
+            description = "Prints the slot, shard, leader and replicas of a key.")
     private static final class Explain implements Callable<Integer> {
 
         private final ClientSession session;

@@ -48,7 +48,8 @@ final class ClientConsole {
             synopsisHeading = "",
             customSynopsis = "",
             commandListHeading = "",
-            footer = "  help     Prints this; COMMAND --help says more.%n  exit     Leaves; so does the end of input.")
+            footer = "  help     Prints this list. COMMAND --help describes one command.%n  exit     Quits the"
+                    + " client. The end of the input also quits.")
     private static final class Root {}
 
     /**
@@ -62,7 +63,7 @@ final class ClientConsole {
                 readFrom(terminal);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("the commands cannot be read", e);
+            throw new UncheckedIOException("cannot read commands from standard input", e);
         }
         return lastCode;
     }

@@ -20,12 +20,13 @@ import picocli.CommandLine.ScopeType;
         sortOptions = false,
         usageHelpAutoWidth = true,
         synopsisSubcommandLabel = "[COMMAND]",
-        description = "Joins a cluster as a node without data and runs COMMAND; without one, asks for commands.",
+        description = "Joins a cluster as a storageless node and runs COMMAND. Without COMMAND, reads commands "
+                + "from standard input.",
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            " 0:done",
+            " 0:success",
             " 1:get, delete: the key does not exist",
-            " 2:the command line or the request is wrong",
+            " 2:the command line or the request is invalid",
             " 3:not applied: no leader or majority was reached in time, the cluster is overloaded, or a"
                     + " file could not be"
                     + " written",
@@ -39,7 +40,7 @@ public final class ClientMain implements Callable<Integer> {
             split = ",",
             scope = ScopeType.INHERIT,
             defaultValue = "127.0.0.1:7801,127.0.0.1:7802,127.0.0.1:7803",
-            description = "Addresses of members. Default: ${DEFAULT-VALUE}")
+            description = "The addresses of cluster members to connect to. Default: ${DEFAULT-VALUE}")
     private List<String> seeds = List.of();
 
     @Option(
@@ -47,7 +48,7 @@ public final class ClientMain implements Callable<Integer> {
             paramLabel = "DURATION",
             scope = ScopeType.INHERIT,
             defaultValue = "5s",
-            description = "How long an operation may take, such as 500ms or 5s. Default: ${DEFAULT-VALUE}")
+            description = "The timeout of each operation, such as 500ms or 5s. Default: ${DEFAULT-VALUE}")
     private Duration timeout = Duration.ofSeconds(5);
 
     @Option(

@@ -16,9 +16,8 @@ import picocli.CommandLine.Mixin;
         versionProvider = Versions.class,
         sortOptions = false,
         usageHelpAutoWidth = true,
-        description =
-                "Runs a cluster that redis-cli can use: three nodes in this process, or with --node one node of a "
-                        + "cluster of several processes.",
+        description = "Runs a cluster that redis-cli can connect to. By default, three nodes run in this "
+                + "process. With --node, this process runs one node of a multi-process cluster.",
         footer = {
             "",
             "Three processes:",
@@ -83,8 +82,8 @@ public final class DemoMain implements Callable<Integer> {
             Thread.currentThread().interrupt();
         }
         if (closer.isAlive()) {
-            System.err.println(
-                    "elastickv-demo: closing took more than " + CLOSE_MILLIS + " ms; exiting without a clean shutdown");
+            System.err.println("elastickv-demo: closing took more than " + CLOSE_MILLIS
+                    + " ms; gave up waiting and exited without a clean shutdown");
             cluster.removeTemporaryFiles();
         }
     }

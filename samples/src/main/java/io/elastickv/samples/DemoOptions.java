@@ -28,62 +28,70 @@ final class DemoOptions {
     @Option(
             names = "--node",
             paramLabel = "NAME",
-            description = "Runs one node of this name. Without it three nodes, n1 to n3, run in this process.")
+            description = "Runs a single node with this name. Without this option, three nodes named n1 to n3 run "
+                    + "in this process.")
     private @Nullable String node;
 
     @Option(
             names = "--host",
             paramLabel = "HOST",
             defaultValue = "127.0.0.1",
-            description = "Where the other nodes reach this one. Default: ${DEFAULT-VALUE}")
+            description = "The host at which other nodes reach this node. Default: ${DEFAULT-VALUE}")
     private String host = "127.0.0.1";
 
     @Option(
             names = "--port",
             paramLabel = "P",
             defaultValue = "" + Elastickv.DEFAULT_PORT,
-            description = "The cluster port; of three nodes the first, the others take the next. "
-                    + "Default: ${DEFAULT-VALUE}")
+            description = "The port for traffic between nodes. Three nodes use this port and the next two. Default:"
+                    + " ${DEFAULT-VALUE}")
     private int port = Elastickv.DEFAULT_PORT;
 
     @Option(
             names = "--seeds",
             paramLabel = "HOST:PORT",
             split = ",",
-            description = "The addresses of all initial members, this node's among them; needs --node. "
-                    + "A node without seeds is a whole cluster.")
+            description = "The addresses of all initial members, including this node. Requires --node. A node "
+                    + "without --seeds, --join or --dns forms a single-node cluster.")
     private List<String> seeds = List.of();
 
     @Option(
             names = "--join",
             paramLabel = "HOST:PORT",
             split = ",",
-            description = "Instead of --seeds, for a node that is no initial member: addresses of some members of the "
-                    + "cluster it joins; needs --node.")
+            description = "The addresses of some members of an existing cluster. Use this option instead of --seeds"
+                    + " for a node that is not an initial member. Requires --node.")
     private List<String> join = List.of();
 
     @Option(
             names = "--dns",
             paramLabel = "NAME:PORT",
-            description = "A name with the addresses of all nodes, wherever they are now; needs --node.")
+            description = "A DNS name that resolves to the current addresses of all nodes. Requires --node.")
     private @Nullable String dns;
 
     @Option(
             names = "--founder",
             paramLabel = "NAME",
-            description = "The node that founds a cluster if --dns finds none.")
+            description = "The name of the node that creates the cluster if --dns finds no existing cluster.")
     private @Nullable String founder;
 
-    @Option(names = "--bind-host", paramLabel = "HOST", description = "Where the node listens. Default: as --host")
+    @Option(
+            names = "--bind-host",
+            paramLabel = "HOST",
+            description = "The local address that the node listens on. Default: the value of --host")
     private @Nullable String bindHost;
 
-    @Option(names = "--bind-port", paramLabel = "P", description = "Likewise; needs --node. Default: as --port")
+    @Option(
+            names = "--bind-port",
+            paramLabel = "P",
+            description = "The local port that the node listens on. Requires --node. Default: the value of --port")
     private @Nullable Integer bindPort;
 
     @Option(
             names = "--max-cluster-version",
             paramLabel = "N",
-            description = "Lets no later version be activated; with 1 the first release can return.")
+            description = "Prevents the activation of cluster versions above N. With 1, the cluster can still be "
+                    + "rolled back to the first release.")
     private @Nullable Integer maxClusterVersion;
 
     @Mixin
@@ -92,61 +100,64 @@ final class DemoOptions {
     @Option(
             names = "--redis-host",
             paramLabel = "HOST",
-            description = "Where Redis clients reach the node. Default: as --bind-host")
+            description = "The address that the Redis port listens on. Default: the value of --bind-host")
     private @Nullable String redisHost;
 
     @Option(
             names = "--redis-port",
             paramLabel = "R",
             defaultValue = "" + DEFAULT_REDIS_PORT,
-            description = "The port for Redis clients; of three nodes the first, the others take the next. 0 takes "
-                    + "free ones. Default: ${DEFAULT-VALUE}")
+            description = "The port for Redis clients. Three nodes use this port and the next two. 0 chooses free "
+                    + "ports. Default: ${DEFAULT-VALUE}")
     private int redisPort = DEFAULT_REDIS_PORT;
 
     @Option(
             names = "--password",
             paramLabel = "SECRET",
             defaultValue = "${env:ELASTICKV_PASSWORD}",
-            description = "What Redis clients must give with AUTH. Default: the environment's ELASTICKV_PASSWORD, "
-                    + "or none")
+            description = "The password that Redis clients must send with AUTH. Default: the environment variable "
+                    + "ELASTICKV_PASSWORD, or no password")
     private @Nullable String password;
 
     @Option(
             names = "--redis-acl",
             paramLabel = "FILE",
-            description = "The users of the Redis port, as in an ACL file of Redis.")
+            description = "A file in Redis's ACL format that defines the users of the Redis port.")
     private @Nullable Path aclFile;
 
-    @Option(names = "--redis-tls", paramLabel = "DIR", description = "TLS for Redis clients, with files as for --tls.")
+    @Option(
+            names = "--redis-tls",
+            paramLabel = "DIR",
+            description = "Enables TLS on the Redis port. DIR contains the same files as for --tls.")
     private @Nullable Path redisCertificates;
 
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "Where the data is kept; three nodes take a directory each in it. Default: a temporary "
-                    + "directory, removed on exit")
+            description = "The data directory. Three nodes each use a subdirectory. Default: a temporary directory "
+                    + "that is removed on exit")
     private @Nullable Path data;
 
     @Option(
             names = "--shards",
             paramLabel = "N",
             defaultValue = "8",
-            description = "How many shards a new cluster gets. Default: ${DEFAULT-VALUE}")
+            description = "The number of shards of a new cluster. Default: ${DEFAULT-VALUE}")
     private int shards = 8;
 
     @Option(
             names = "--replication",
             paramLabel = "N",
             defaultValue = "3",
-            description = "On how many nodes a new cluster keeps each shard. Default: ${DEFAULT-VALUE}")
+            description = "The number of replicas of each shard in a new cluster. Default: ${DEFAULT-VALUE}")
     private int replication = 3;
 
     @Option(
             names = "--durability",
             paramLabel = "fsync|memory",
             defaultValue = "fsync",
-            description = "What the acknowledgement of a write waits for: the disks of a majority, or only their "
-                    + "memory. Default: ${DEFAULT-VALUE}")
+            description = "Whether a write is acknowledged once a majority of its replicas has it on disk (fsync) "
+                    + "or in memory (memory). Default: ${DEFAULT-VALUE}")
     private Durability durability = Durability.FSYNC;
 
     @Option(
@@ -165,16 +176,19 @@ final class DemoOptions {
         String single = node;
         int count = single == null ? NODES : 1;
         if (single == null && !seeds.isEmpty()) {
-            throw wrong("--seeds needs --node: without --node three nodes of their own start in this process");
+            throw wrong(
+                    "--seeds needs --node: without --node, this process starts a separate cluster of three " + "nodes");
         }
         if (single == null && !join.isEmpty()) {
-            throw wrong("--join needs --node: without --node three nodes of their own start in this process");
+            throw wrong(
+                    "--join needs --node: without --node, this process starts a separate cluster of three " + "nodes");
         }
         if (single == null && (dns != null || bindPort != null)) {
             throw wrong("--dns and --bind-port need --node");
         }
         if (!seeds.isEmpty() && !join.isEmpty()) {
-            throw wrong("--seeds and --join: an initial member has seeds, any other one joins");
+            throw wrong("--seeds and --join cannot be combined: use --seeds for an initial member and --join for "
+                    + "a node that is added later");
         }
         checkPort("--port", port, 1, count);
         checkPort("--redis-port", redisPort, 0, count);

@@ -21,9 +21,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "heat",
         mixinStandardHelpOptions = true,
-        description = "Prints each second what the slots have to do, as a heat map: slots from left to right,"
-                + " time downwards. "
-                + "Operations on the placement are told between the rows.")
+        description = "Prints a heat map of the load on the slots, one row per second. Slots run from left to "
+                + "right. Placement operations are reported between the rows.")
 final class HeatCommand implements Callable<Integer> {
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss");
@@ -40,20 +39,21 @@ final class HeatCommand implements Callable<Integer> {
             names = "--for",
             paramLabel = "DURATION",
             defaultValue = "30s",
-            description = "How long. Default: ${DEFAULT-VALUE}")
+            description = "How long to run. Default: ${DEFAULT-VALUE}")
     private Duration length = Duration.ofSeconds(30);
 
     @Option(
             names = "--columns",
             paramLabel = "N",
             defaultValue = "64",
-            description = "How many columns the 16384 slots are shown in, up to 512. Default: ${DEFAULT-VALUE}")
+            description = "The number of columns into which the 16384 slots are grouped, up to 512. Default: "
+                    + "${DEFAULT-VALUE}")
     private int columns = 64;
 
     @Option(
             names = "--plain",
-            description =
-                    "Characters instead of colours; so it is anyway if the output is no terminal, or NO_COLOR is set.")
+            description = "Uses characters instead of colors. This is the default if the output is not a terminal "
+                    + "or NO_COLOR is set.")
     private boolean plain;
 
     HeatCommand(ClientSession session) {

@@ -17,9 +17,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "go-on-without",
         mixinStandardHelpOptions = true,
-        description =
-                "Says what is left of shards that have lost a majority of their replicas, and what would be lost if"
-                        + " they went on from that; does it with --accept-loss.")
+        description = "Recovers shards that have lost a majority of their replicas. Reports which replicas "
+                + "remain and which data would be lost by continuing from them. Changes nothing unless "
+                + "--accept-loss is given.")
 final class LossCommand implements Callable<Integer> {
 
     private final ClientSession session;
@@ -27,10 +27,13 @@ final class LossCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "NODE",
             arity = "0..*",
-            description = "Members whose data will never come back; not those that came back with empty directories.")
+            description = "The members whose data is permanently lost. Do not list members that have restarted with"
+                    + " an empty data directory.")
     private List<String> lostNodes = List.of();
 
-    @Option(names = "--accept-loss", description = "What only the lost replicas had is lost for good.")
+    @Option(
+            names = "--accept-loss",
+            description = "Performs the recovery. Data that existed only on the lost replicas is lost permanently.")
     private boolean accept;
 
     @Mixin

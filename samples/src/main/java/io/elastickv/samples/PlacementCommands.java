@@ -18,8 +18,8 @@ final class PlacementCommands {
     @Command(
             name = "plan",
             mixinStandardHelpOptions = true,
-            description = "Prints what would be done to the placement now, and what not, each with the reason."
-                    + " Changes nothing.")
+            description = "Prints the placement operations that the cluster would start now and the operations that"
+                    + " it would skip, each with its reason. Changes nothing.")
     static final class Plan implements Callable<Integer> {
 
         private final ClientSession session;
@@ -66,9 +66,8 @@ final class PlacementCommands {
     @Command(
             name = "drain",
             mixinStandardHelpOptions = true,
-            description = "Lets a member give away its leaderships and then its replicas, and waits until it"
-                    + " may be stopped; or"
-                    + " lets it stay after all.")
+            description = "Moves all leaderships and then all replicas off a member, and waits until the member can"
+                    + " be stopped.")
     static final class Drain implements Callable<Integer> {
 
         private final ClientSession session;
@@ -76,7 +75,9 @@ final class PlacementCommands {
         @Parameters(index = "0", paramLabel = "NODE")
         private String node = "";
 
-        @Option(names = "--cancel", description = "It drains and shall stay.")
+        @Option(
+                names = "--cancel",
+                description = "Cancels a drain that is in progress, so that the member stays in the cluster.")
         private boolean cancel;
 
         @Mixin
@@ -102,7 +103,7 @@ final class PlacementCommands {
     @Command(
             name = "split",
             mixinStandardHelpOptions = true,
-            description = "Splits a shard in place: a new one gets its slots from SLOT on.")
+            description = "Splits a shard in place. A new shard takes over SLOT and all higher slots of SHARD.")
     static final class Split implements Callable<Integer> {
 
         private final ClientSession session;
@@ -131,7 +132,7 @@ final class PlacementCommands {
     @Command(
             name = "merge",
             mixinStandardHelpOptions = true,
-            description = "Merges a shard with the one whose slots follow its own.")
+            description = "Merges a shard with the shard that owns the next higher slots.")
     static final class Merge implements Callable<Integer> {
 
         private final ClientSession session;
@@ -202,9 +203,8 @@ final class PlacementCommands {
     @Command(
             name = "rebalance",
             mixinStandardHelpOptions = true,
-            description =
-                    "Says how much the cluster does to its placement by itself: all (on), only what keeps the data "
-                            + "safe (repairs), or nothing (off).")
+            description = "Sets which placement operations the cluster starts automatically: all operations (on), "
+                    + "only the operations that keep data safe (repairs), or none (off).")
     static final class Rebalance implements Callable<Integer> {
 
         private final ClientSession session;
@@ -228,7 +228,7 @@ final class PlacementCommands {
             name = "replication",
             mixinStandardHelpOptions = true,
             description =
-                    "Changes how many replicas each shard should have; they are added or removed in the background.")
+                    "Sets the number of replicas of each shard. Replicas are added or removed in the " + "background.")
     static final class Replication implements Callable<Integer> {
 
         private final ClientSession session;

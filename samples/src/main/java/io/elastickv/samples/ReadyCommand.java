@@ -14,8 +14,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "ready",
         mixinStandardHelpOptions = true,
-        description = "Waits until a member has all that it is to have, so that a restart may go on with the next one;"
-                + " with --to-stop, until it may stop.")
+        description = "Waits until a member has caught up on all its replicas, so that a rolling restart can "
+                + "continue with the next member.")
 final class ReadyCommand implements Callable<Integer> {
 
     /** The timeout of one readiness check, which is longer than a leader's heartbeat interval. */
@@ -28,7 +28,10 @@ final class ReadyCommand implements Callable<Integer> {
     @Parameters(paramLabel = "NODE")
     private String node = "";
 
-    @Option(names = "--to-stop", description = "Whether all shards go on without it, even if it comes back empty.")
+    @Option(
+            names = "--to-stop",
+            description = "Waits instead until the member can be stopped safely: all shards must be able to "
+                    + "continue without it, even if it restarts with an empty data directory.")
     private boolean toStop;
 
     @Mixin

@@ -13,7 +13,8 @@ final class ReplicaCommands {
     @Command(
             name = "add-replica",
             mixinStandardHelpOptions = true,
-            description = "Adds a replica of a shard on a member, and waits until it has everything and votes.")
+            description = "Adds a replica of a shard on a member, and waits until the replica has caught up and "
+                    + "become a voter.")
     static final class Add implements Callable<Integer> {
 
         private final ClientSession session;
@@ -42,7 +43,7 @@ final class ReplicaCommands {
     @Command(
             name = "remove-replica",
             mixinStandardHelpOptions = true,
-            description = "Takes a member's replica out of a shard; the member deletes its data.")
+            description = "Removes a member's replica from a shard. The member deletes the replica's data.")
     static final class Remove implements Callable<Integer> {
 
         private final ClientSession session;

@@ -25,7 +25,7 @@ final class Resources implements AutoCloseable {
             }
         }
         close(resource);
-        throw new IllegalStateException("stopped while starting");
+        throw new IllegalStateException("shut down during startup");
     }
 
     /**
@@ -35,7 +35,7 @@ final class Resources implements AutoCloseable {
      */
     synchronized void requireOpen() {
         if (closed) {
-            throw new IllegalStateException("stopped while starting");
+            throw new IllegalStateException("shut down during startup");
         }
     }
 

@@ -35,9 +35,8 @@ import picocli.CommandLine.Option;
         name = "scaling",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description =
-                "Lets a load double and halve, adds nodes to a cluster in this process and drains them again, and "
-                        + "writes a report as one page.")
+        description = "Demonstrates automatic scaling. The load doubles and then halves, while a cluster in "
+                + "this process adds nodes and drains them again. Writes a single-page HTML report.")
 public final class ScalingDemo implements Callable<Integer> {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -65,15 +64,15 @@ public final class ScalingDemo implements Callable<Integer> {
             names = "--rate",
             paramLabel = "N",
             defaultValue = "600",
-            description =
-                    "Operations per second at first; then twice as many, then as many again. Default: ${DEFAULT-VALUE}")
+            description = "The initial operations per second. The rate then doubles and finally returns to this "
+                    + "value. Default: ${DEFAULT-VALUE}")
     private int rate = 600;
 
     @Option(
             names = "--for",
             paramLabel = "DURATION",
             defaultValue = "40s",
-            description = "How long each of the three loads lasts. Default: ${DEFAULT-VALUE}")
+            description = "The duration of each of the three load phases. Default: ${DEFAULT-VALUE}")
     private Duration length = Duration.ofSeconds(40);
 
     @Option(

@@ -14,27 +14,28 @@ final class SecurityOptions {
             paramLabel = "SECRET",
             scope = ScopeType.INHERIT,
             defaultValue = "${env:ELASTICKV_SHARED_SECRET}",
-            description = "Encrypts between nodes, and admits only those that have it. "
-                    + "Default: the environment's ELASTICKV_SHARED_SECRET, or none")
+            description = "A shared secret that encrypts traffic between nodes. Only nodes with the same secret can"
+                    + " connect. Default: the environment variable ELASTICKV_SHARED_SECRET, or no secret")
     private @Nullable String secret;
 
     @Option(
             names = "--tls",
             paramLabel = "DIR",
             scope = ScopeType.INHERIT,
-            description = "The same with certificates: a directory with the PEM files tls.crt, tls.key and ca.crt.")
+            description = "Encrypts and authenticates traffic between nodes with certificates. DIR contains the PEM"
+                    + " files tls.crt, tls.key and ca.crt.")
     private @Nullable Path certificates;
 
     @Option(
             names = "--tls-name",
             paramLabel = "NAME",
             scope = ScopeType.INHERIT,
-            description = "What the certificates of other nodes have to name, instead of their hosts.")
+            description = "The name that the certificates of other nodes must contain, instead of their host names.")
     private @Nullable String name;
 
     Elastickv applyTo(Elastickv builder) {
         if (secret != null && certificates != null) {
-            throw new IllegalArgumentException("--secret and --tls: leave one of the two out");
+            throw new IllegalArgumentException("--secret and --tls cannot be combined: remove one of them");
         }
         if (certificates != null) {
             Tls tls = tls(certificates);

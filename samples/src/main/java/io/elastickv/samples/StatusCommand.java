@@ -23,25 +23,24 @@ import picocli.CommandLine.Option;
 @Command(
         name = "status",
         mixinStandardHelpOptions = true,
-        description = "Prints the nodes, the shards and the operations on the placement. LOAD is what a node"
-                + " has to do in terms"
-                + " of the mean of all nodes.")
+        description = "Prints the nodes, the shards and the recent placement operations. The LOAD column shows "
+                + "a node's load as a multiple of the mean load of all nodes.")
 final class StatusCommand implements Callable<Integer> {
 
     private final ClientSession session;
 
     @Option(
             names = "--replicas",
-            description = "Also prints for each replica up to which log index it agrees with its leader and how many "
-                    + "committed entries it lacks.")
+            description = "Also prints, for each replica, the last log index that matches the leader's log and the "
+                    + "number of committed entries that the replica is missing.")
     private boolean replicas;
 
     @Option(
             names = "--operations",
             paramLabel = "N",
             defaultValue = "10",
-            description = "How many operations that have ended are printed; running ones always are. Default: "
-                    + "${DEFAULT-VALUE}")
+            description = "The number of finished operations to print. Running operations are always printed. "
+                    + "Default: ${DEFAULT-VALUE}")
     private int operations = 10;
 
     StatusCommand(ClientSession session) {
@@ -75,7 +74,7 @@ final class StatusCommand implements Callable<Integer> {
         try {
             return cluster.loads(session.timeout());
         } catch (ElastickvException e) {
-            session.err().println("warning: no loads: " + CommandLines.firstLine(e));
+            session.err().println("warning: the load figures are unavailable: " + CommandLines.firstLine(e));
             return null;
         }
     }

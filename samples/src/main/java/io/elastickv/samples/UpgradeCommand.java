@@ -10,8 +10,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "upgrade",
         mixinStandardHelpOptions = true,
-        description = "Prints the versions of the cluster and its nodes. After hold a later one is not activated,"
-                + " so that updated nodes can be taken back, until resume.")
+        description = "Prints the versions of the cluster and its nodes. hold prevents the activation of a "
+                + "newer cluster version, so that updated nodes can still be rolled back. resume allows the"
+                + " activation again.")
 final class UpgradeCommand implements Callable<Integer> {
     enum Action {
         STATUS,

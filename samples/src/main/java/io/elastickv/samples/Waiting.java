@@ -10,7 +10,8 @@ final class Waiting {
             names = "--wait",
             paramLabel = "DURATION",
             defaultValue = "60s",
-            description = "Gives up waiting after; what has begun goes on. Default: ${DEFAULT-VALUE}")
+            description = "The maximum time to wait. An operation that has started continues after the timeout. "
+                    + "Default: ${DEFAULT-VALUE}")
     private Duration wait = Duration.ofSeconds(60);
 
     /** Returns the maximum time to wait. */
