@@ -1,5 +1,5 @@
 (ns jepsen.elastickv
-  "Tests of real processes with real faults, checked by Jepsen. docs/jepsen.md says how to run them."
+  "Jepsen tests that inject real faults into a cluster of real processes. See docs/jepsen.md for how to run them."
   (:require [clojure.string :as str]
             [jepsen [checker :as checker]
                     [cli :as cli]
@@ -20,7 +20,7 @@
                                        [set :as set]]))
 
 (def workloads
-  "The workloads by name: functions of the options of a test."
+  "Maps each workload name to a function that builds the workload from the test options."
   {:append   append/workload
    :bank     bank/workload
    :counter  counter/workload
@@ -29,25 +29,26 @@
    :set      set/workload})
 
 (def ^:private recovery-seconds
-  "How long the clients go on after the last fault, by the end of which every node and every shard must serve."
+  "The seconds for which clients continue after the last fault. Every node and every shard must serve requests again
+  within this time."
   20)
 
 (def defaults
-  "What the options of the command line are if they are not given."
+  "The default values of the command-line options."
   {:workload :register
    :faults   [:partition]
    :interval 5
    :jvm-opts "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"})
 
 (defn elastickv-test
-  "The test that options ask for."
+  "Returns the Jepsen test for the given options."
   [{:keys [nodes ssh-hosts workload faults time-limit bug] :as options}]
   (let [{:keys [generator final-generator checker] :as chosen} ((workloads workload) options)
         package (nemesis/package options recovery-seconds)]
     (merge tests/noop-test
            options
            (if ssh-hosts (machines/on-hosts nodes) (machines/in-namespaces nodes))
-           ; Its client, and what its checker wants to find in the test.
+           ; Adds the workload's client and any test keys that the workload's checker needs.
            (dissoc chosen :generator :final-generator :checker)
            {:name      (str/join " " (concat [(name workload)] (map name faults) (when bug [bug])))
             :db        (db/->Node (db/jar bug))
@@ -55,14 +56,15 @@
             :nonserializable-keys [:member]
             :nemesis   (:nemesis package)
             :generator (gen/phases
-                         ; Ends with the shorter one, so the clients go on after the last fault, however long that took.
+                         ; The phase ends when the nemesis generator ends, so the clients keep running after the last
+                         ; fault, however long the faults took.
                          (gen/shortest-any
                            (gen/clients generator)
                            (gen/nemesis [(gen/time-limit time-limit (or (:generator package) (gen/sleep time-limit)))
                                          (:final-generator package)
                                          (gen/sleep recovery-seconds)
                                          (gen/log "The clients have had their time")]))
-                         ; If it cannot end, that is for the checkers to say.
+                         ; Limit the final operations. If they cannot complete, the checkers report it.
                          (gen/clients (gen/time-limit recovery-seconds final-generator)))
             :checker   (checker/compose {:workload     checker
                                          :availability (availability/checker recovery-seconds)
@@ -71,17 +73,17 @@
                                          :perf         (checker/perf {:nemeses (:perf package)})})})))
 
 (defn- names
-  "Parses a list of names, which must be keys of a map."
+  "Returns the option settings that parse a comma-separated list of names. Each name must be a key of `known`."
   [known]
   [:parse-fn #(mapv keyword (remove #{"" "none"} (str/split % #",")))
    :validate [#(every? known %) (cli/one-of known)]])
 
 (def ^:private options-of-all
-  "Options of a single test and of the matrix."
+  "The options that a single test and the matrix have in common."
   [[nil "--interval SECONDS" "Time between faults of a kind, on average"
     :default (:interval defaults) :parse-fn parse-double :validate [pos? "Must be positive"]]
    [nil "--all-at-once" "Nodes are killed, paused, slowed or filled up all together, never one by one"]
-   ; A key is shared by a client of each node.
+   ; Each key is shared by one client per node.
    [nil "--concurrency NUMBER" "How many clients, a multiple of the nodes" :default "2n"]
    [nil "--ssh-hosts" "The nodes are hosts reached by SSH as root, not namespaces of this machine"]
    [nil "--bug NAME" "Plants a bug in the nodes, one of the patches in bugs/: the test must find it"]

@@ -1,20 +1,21 @@
 (ns jepsen.elastickv.availability
-  "Whether the cluster serves again after the last fault, and how long it did not serve before."
+  "Checks that the cluster serves requests again after the last fault, and measures the longest outage."
   (:require [jepsen [checker :as checker]
                     [history :as h]
                     [util :as util]]
             [jepsen.elastickv.nemesis :as nemesis]))
 
 (defn- longest-pause
-  "The longest time without a successful operation, and when it began; in seconds."
+  "Returns the length and the start time, in seconds, of the longest interval without a successful operation."
   [times]
   (when-let [pauses (seq (map (fn [from to] [(- to from) from]) times (rest times)))]
     (let [[length from] (reduce (partial max-key first) pauses)]
       {:seconds (util/nanos->secs length) :at (util/nanos->secs from)})))
 
 (defn checker
-  "Valid if, within some seconds after the last fault was repaired, each node has answered an operation that was begun after
-  that, and every shard has answered: a shard that is lost shows in few operations."
+  "Returns a checker that requires recovery within `seconds` after the last fault is repaired. Each node must complete
+  an operation that started after the repair, and every shard must respond. Shards are checked separately, because a
+  lost shard affects only a few operations."
   [seconds]
   (reify checker/Checker
     (check [_ {:keys [nodes]} history _]

@@ -1,5 +1,5 @@
 (ns jepsen.elastickv.check
-  "A second opinion on the histories that the project's own tests write: registers, judged by Knossos."
+  "Checks the register histories of the project's JUnit tests with Knossos, as an independent second checker."
   (:require [clojure.edn :as edn]
             [clojure.java.io :as io]
             [jepsen [checker :as checker]
@@ -8,17 +8,17 @@
                      [model :as model]]))
 
 (defn- present
-  "A value as Knossos gets it, to which a read of nil may have found anything."
+  "Replaces nil with :absent, because Knossos treats a read of nil as a read of an unknown value."
   [value]
   (if (nil? value) :absent value))
 
 (defn- translate
-  "An operation in the words of Knossos' registers."
+  "Converts an operation to the form that the Knossos register model expects."
   [{:keys [f type] :as op}]
   (case f
     :read   (case type
               :ok   (update op :value present)
-              ; It has changed nothing: no need to look for its place.
+              ; A read with an unknown outcome has no effect, so Knossos does not need to linearize it.
               :info (assoc op :type :fail)
               op)
     :write  op
@@ -26,7 +26,7 @@
     :delete (assoc op :f :write :value :absent)))
 
 (defn- read-history
-  "The operations in a file, which has one on each line."
+  "Reads a history file, which has one operation per line."
   [file]
   (with-open [reader (io/reader file)]
     (mapv edn/read-string (line-seq reader))))
@@ -36,7 +36,7 @@
   (competition/analysis (model/cas-register :absent) (h/history (map translate history))))
 
 (defn- check-file
-  "The verdict on a file, which it prints: true, false or :unknown."
+  "Checks a file, prints the verdict and returns it as true, false or :unknown."
   [file]
   (let [history (read-history file)
         results (into (sorted-map) (update-vals (group-by :key history) check-register))
@@ -49,7 +49,7 @@
     valid?))
 
 (defn check!
-  "Checks files. The exit code: 0 if all are valid, 1 if one is not, 2 if that is unknown."
+  "Checks the files and returns an exit code: 0 if all are valid, 1 if any is invalid, and 2 if the result is unknown."
   [files]
   (case (checker/merge-valid (mapv check-file files))
     true 0, false 1, 2))

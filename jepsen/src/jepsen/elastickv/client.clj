@@ -1,7 +1,8 @@
 (ns jepsen.elastickv.client
-  "What the clients of all workloads share: a connection to the Redis port of one node, and what an error means.
+  "Code shared by the clients of all workloads: the connection to a node's Redis port, and the classification of errors.
 
-  An operation ends as :ok, as :fail if it had no effect and never will, or as :info if nobody knows."
+  An operation completes as :ok if it succeeded, as :fail if it had no effect and never will, and as :info if its
+  outcome is unknown."
   (:require [jepsen.elastickv.member :as member])
   (:import (redis.clients.jedis DefaultJedisClientConfig HostAndPort Jedis)
            (redis.clients.jedis.exceptions JedisConnectionException JedisDataException)))
@@ -11,14 +12,14 @@
 (def ^:private configuration
   (.. (DefaultJedisClientConfig/builder)
       (connectionTimeoutMillis 1000)
-      ; A node gives up after 5 s, and then says whether the command was applied.
+      ; Wait longer than the node's 5 s timeout, after which the node reports the command's outcome.
       (socketTimeoutMillis 6000)
       build))
 
 (defrecord Connection [address jedis])
 
 (defn connection
-  "A connection to a node, opened when it is first used."
+  "Returns a connection to a node. The connection is opened on first use."
   [test node]
   (->Connection (get (:addresses test) node) (atom nil)))
 
@@ -27,20 +28,21 @@
   (when-let [^Jedis open @jedis]
     (reset! jedis nil)
     (try (.close open)
-         (catch JedisConnectionException _)))) ; broken: that is why it is closed
+         (catch JedisConnectionException _)))) ; Closing a broken connection may fail.
 
 (defn- open!
   [{:keys [address jedis]}]
   (or @jedis
       (try (reset! jedis (Jedis. (HostAndPort. address redis-port) configuration))
            (catch JedisConnectionException e
-             ; A node that is down refuses at once; without a pause its clients would call most of the operations.
+             ; A node that is down refuses immediately. Without this pause, its clients would consume most of the
+             ; operations.
              (Thread/sleep 200)
              (throw (ex-info "not connected" {:type ::not-sent} e))))))
 
 (defn redis
-  "Calls f with an open connection. After an error of the network it is closed: a late reply would be taken for that to the
-  next command."
+  "Calls f with an open Jedis connection. Closes the connection after a network error, because a late reply would
+  otherwise be mistaken for the reply to the next command."
   [connection f]
   (let [jedis (open! connection)]
     (try (f jedis)
@@ -49,7 +51,7 @@
            (throw e)))))
 
 (defn- meaning
-  "What a throwable says of the operation: [:fail why], [:info why], or nil if it is none of the errors that may happen."
+  "Classifies an exception as [:fail reason] or [:info reason]. Returns nil for an unexpected exception."
   [e]
   (let [message (ex-message e)]
     (cond
@@ -64,7 +66,8 @@
       (member/thrown? "OutcomeUnknownException" e)      [:info message])))
 
 (defn complete
-  "The operation as f completes it, or as the error says. Functions in `reads` change nothing, so their errors are failures."
+  "Returns the operation as completed by f, or as completed by the error that f throws. `reads` is the set of read-only
+  :f values, whose errors always count as :fail."
   [op reads f]
   (try
     (f)

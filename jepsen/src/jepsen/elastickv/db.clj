@@ -1,5 +1,5 @@
 (ns jepsen.elastickv.db
-  "A node of the cluster: the demo of the samples as a process of its own, with its own directory."
+  "Manages the cluster's nodes. Each node runs the sample demo as a separate process with its own directory."
   (:require [clojure.string :as str]
             [clojure.tools.logging :refer [info]]
             [jepsen [control :as c]
@@ -14,7 +14,7 @@
            (java.nio.file.attribute FileAttribute)))
 
 (defn jar
-  "The demo to run, made when it is first asked for; with one of the bugs if it is named."
+  "Returns a delay of the path of the demo jar. If a bug is named, the delay builds a jar that contains the bug."
   [bug]
   (delay
     (if bug
@@ -24,8 +24,8 @@
       "../samples/target/elastickv-demo.jar")))
 
 (defn- with-process!
-  "Runs a command of the shell on the process of a node, as $pid, if it was started. Only ever on that one: all nodes may
-  run on one machine."
+  "Runs a shell command with $pid set to the node's process ID, if the node was started. The command must address only
+  that process, because all nodes may run on one machine."
   [node command]
   (c/exec :bash :-c (str "if pid=$(cat " (file node "pid") " 2>/dev/null); then " command "; fi")))
 
@@ -34,22 +34,24 @@
   (with-process! node (str "kill -" signal " $pid 2>/dev/null || true")))
 
 (defn- with-clock
-  "Begins a command whose clock can be set, by an offset in a file. Only what time it is: waiting takes as long as ever."
+  "Returns a command prefix that offsets the process's wall clock by the amount in the node's clock file. The monotonic
+  clock, and therefore the length of timeouts, is not affected."
   [node]
   [:unshare :--mount :bash :-c
-   (str "mount -t tmpfs tmpfs /dev/shm; " ; what libfaketime leaves there ends with the process
+   (str "mount -t tmpfs tmpfs /dev/shm; " ; Discards libfaketime's files when the process exits.
         "lib=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1) && "
         "LD_PRELOAD=$lib FAKETIME_TIMESTAMP_FILE=" (file node "clock") " FAKETIME_CACHE_DURATION=1 "
         "FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 exec \"$@\"")
    :with-clock])
 
 (defn set-clock!
-  "Lets the clock of a node be wrong by some milliseconds, within a second from now."
+  "Offsets a node's clock by the given milliseconds. The change takes effect within a second."
   [node milliseconds]
   (c/exec :echo (format "%+.3f" (/ milliseconds 1000.0)) :> (file node "clock")))
 
 (defn- contacts
-  "By whom a node finds its cluster. One that has left joins again; who lost its disk is still a member."
+  "Returns the options with which a node finds its cluster. A node that has left must join again. A node that has lost
+  its disk is still a member and uses the seeds."
   [test node]
   (if (some #{node} (member/left test))
     [:--join  (str/join "," (machines/cluster-addresses test (remove #{node} (:nodes test))))]
@@ -61,7 +63,7 @@
     {:logfile           (file node "log")
      :pidfile           (file node "pid")
      :chdir             (file node "")
-     :match-executable? false} ; all nodes are java
+     :match-executable? false} ; All nodes run the same java executable.
     "/usr/bin/env"
     (when (some #{:clock} faults) (with-clock node))
     :java (str/split (:jvm-opts test) #" +")
@@ -74,7 +76,8 @@
     :--data (file node "disk/data")))
 
 (defn- kill!
-  "Ends the process of a node at once, or at a time in milliseconds since 1970; returns when it has ended."
+  "Kills a node's process and waits until it has exited. `at` is the time of the kill in epoch milliseconds, or nil to
+  kill immediately."
   [node at]
   (with-process! node (str (when at
                              (str "left=$((" at " - $(date +%s%3N))); ((left <= 0)) || sleep ${left}e-3; "))
@@ -83,12 +86,13 @@
   (c/exec :rm :-f (file node "pid")))
 
 (defn last-words
-  "The last line of the log of a node."
+  "Returns the last line of a node's log."
   [node]
   (c/exec :tail :-n 1 (file node "log")))
 
 (defn await-start
-  "Waits until a node that was started serves. What it said if it has ended instead; :still-starting if neither is soon."
+  "Waits until a started node is ready. Returns :serves on success, the last log line if the process has exited, or
+  :still-starting on timeout."
   [node seconds]
   (let [log (file node "log")]
     (case (with-process! node (str "for i in {1.." (* 5 seconds) "}; do "
@@ -128,11 +132,11 @@
   (resume! [_ _ node] (signal! node "CONT") :resumed)
 
   db/Primary
-  ; Over all shards nearly every node leads one, so it is the leader of a single shard, another one each time.
+  ; Almost every node leads some shard, so return the leader of one randomly chosen shard.
   (primaries [_ test]
     (let [shards (.. (member/node test) cluster shards)]
       (when (seq shards)
         (when-let [leader (.. (rand/nth (vec shards)) leader (orElse nil))]
           [leader]))))
-  ; Before the first fault, as it joins only what serves.
+  ; Start the storageless member before the first fault, because it can only join a cluster that is available.
   (setup-primary! [_ test _] (member/node test)))

@@ -1,20 +1,20 @@
 (ns jepsen.elastickv.disk
-  "The files of a node, and what may happen to them."
+  "The files of a node, and the disk faults that affect them."
   (:require [clojure.string :as str]
             [jepsen [control :as c]
                     [random :as rand]]))
 
 (defn file
-  "A file of a node. The nodes may share a file system."
+  "Returns the path of one of a node's files. Each node has its own directory, because nodes may share a file system."
   [node name]
   (str "/tmp/elastickv-jepsen/" node "/" name))
 
 (defn- bash! [& words] (c/exec :bash :-c (str/join " " words)))
 
-(def ^:private disk-bytes "Much more than a node needs. It takes no memory that is not used." (bit-shift-left 1 30))
+(def ^:private disk-bytes "Far more than a node needs. Unused space takes no memory." (bit-shift-left 1 30))
 
 (defn mount!
-  "Gives a node a disk of its own, in memory."
+  "Mounts a separate in-memory file system as a node's disk."
   [node]
   (c/exec :mount :-t :tmpfs :-o (str "size=" disk-bytes) :elastickv (file node "disk")))
 
@@ -24,15 +24,16 @@
     (bash! "! mountpoint -q" disk "|| umount" disk)))
 
 (defn fill!
-  "Makes the disk of a node as small as what is on it."
+  "Fills a node's disk by shrinking the file system to the size of its contents."
   [node]
   (let [disk (file node "disk")]
-    ; Refused if more is on it by then. Never 0, as when a new node has nothing yet: that is no limit, and none can follow it.
+    ; The remount fails if the contents have grown in the meantime, so retry. Never use size 0, as an empty disk would
+    ; suggest: 0 means unlimited, and an unlimited tmpfs cannot be limited again.
     (bash! "for i in {1..50}; do used=$(df --output=used -B1" disk "| tail -n 1);"
            "mount -o remount,size=$((used > 0 ? used : 4096))" disk "&& break; done")))
 
 (defn free!
-  "Gives the disk of a node its space back. Whether it was full."
+  "Restores the size of a node's disk. Returns whether the disk had been filled."
   [node]
   (let [disk (file node "disk")
         size (parse-long (str/trim (bash! "df --output=size -B1" disk "| tail -n 1")))]
@@ -40,15 +41,15 @@
     (not= disk-bytes size)))
 
 (defn forget!
-  "Deletes all that a node has stored. It must not run."
+  "Deletes all of a node's data. The node must not be running."
   [node]
   (c/exec :rm :-rf (file node "disk/data")))
 
 (defn- overwrite!
-  "Writes over some bytes of the frames in a segment of the log, and returns where. Never over the last frame: that would pass for
-  one that a crash tore, and be cut off."
+  "Overwrites a few bytes of the frames in a log segment and returns their offset. The last frame is never damaged,
+  because recovery would treat it as a torn write and truncate it."
   [segment]
-  (let [; Frames name their segment, and so are told from those of an earlier life of the file.
+  (let [; Each frame contains its segment number, which distinguishes it from stale frames in a recycled file.
         number     (str/replace (re-find #"\w{16}" segment) #".." "\\\\x$0")
         last-frame (parse-long (bash! "LC_ALL=C grep -aboP" (str "'EKVF.{4}" number "'") segment "| tail -n 1 | cut -d : -f 1"))
         offset     (+ 4096 (rand/long (- last-frame 4096 8)))]
@@ -56,7 +57,7 @@
     offset))
 
 (defn damage!
-  "Damages a file of the log of a node, or of its checkpoints: [file what]. It must not run."
+  "Damages one of a node's log or checkpoint files and returns [file damage]. The node must not be running."
   [node]
   (let [files (bash! "find" (file node "disk/data") "-path '*/wal/*.wal' -o -path '*/checkpoints/*' -type f")]
     (when-let [damaged (some-> (re-seq #"\S+" files) vec rand/nth)]

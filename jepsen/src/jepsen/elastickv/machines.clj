@@ -1,5 +1,5 @@
 (ns jepsen.elastickv.machines
-  "Where the nodes run: on hosts that are reached by SSH, or on this machine, each in a network namespace of its own."
+  "The environments in which nodes run: remote hosts reached by SSH, or one network namespace per node on this machine."
   (:require [clojure.java.shell :as shell]
             [clojure.string :as str]
             [clojure.tools.logging :refer [info]]
@@ -12,7 +12,8 @@
            (java.net DatagramSocket InetAddress InetSocketAddress)))
 
 (defn local!
-  "Runs a command on this machine; fails with what it printed."
+  "Runs a command on this machine and returns its output. If the command fails, throws an exception that contains the
+  output."
   [& command]
   (let [{:keys [exit out err]} (apply shell/sh command)]
     (when-not (zero? exit)
@@ -29,16 +30,16 @@
   (disconnect! [_])
   (execute! [_ _ {:keys [cmd in] :as action}]
     (merge action
-           ; Unlike ip netns exec it shares the mounts of this machine, too.
+           ; Unlike ip netns exec, nsenter keeps this machine's mount namespace.
            (apply shell/sh "nsenter" (str "--net=/run/netns/jepsen-" node) "bash" "-c" cmd (when in [:in in]))))
-  ; The namespaces share the files of this machine.
+  ; The namespaces share this machine's file system, so a transfer is a local copy.
   (upload! [_ _ local-paths remote-path _]
     (apply local! "cp" "-r" (conj (vec (flatten [local-paths])) remote-path)))
   (download! [_ _ remote-paths local-path _]
     (apply local! "cp" "-r" (conj (vec (flatten [remote-paths])) local-path))))
 
 (defn- namespaces
-  "An OS that is there while the test runs."
+  "Returns a Jepsen OS that creates the network namespaces at setup and removes them at teardown."
   [nodes]
   (let [network (delay (info "Making network namespaces for" nodes) (apply network! "up" nodes))]
     (reify os/OS
@@ -48,7 +49,7 @@
           (network! "down"))))))
 
 (defn- filter!
-  "Appends a rule to the packet filter of the node that is bound."
+  "Appends a rule to the packet filter of the node that jepsen.control is currently bound to."
   [chain & rule]
   (apply c/exec :iptables :-w :-A chain rule))
 
@@ -57,13 +58,13 @@
   (c/on-nodes test (fn [_ _] (c/exec :iptables :-w :-F chain))))
 
 (defn- snub!
-  "Lets a node drop what others send."
+  "Makes `node` drop all packets from `others`."
   [test node others]
   (c/on-nodes test [node]
               (fn [_ _] (filter! :INPUT :-s (str/join "," (map (:addresses test) others)) :-j :DROP))))
 
 (def ^:private packet-filter
-  "Cuts links by address: names need not resolve here as they do on the nodes."
+  "A Jepsen Net that cuts links by IP address, because names may resolve differently here and on the nodes."
   (reify
     net/Net
     (drop! [_ test from to] (snub! test to [from]))
@@ -74,11 +75,11 @@
                         (remove (comp empty? val) grudge))))))
 
 (defn lose!
-  "Lets nodes lose a share of the packets that they send. That does not end when a partition heals."
+  "Makes nodes drop the fraction `share` of their outgoing packets. Healing a partition does not end this fault."
   [test nodes share]
   (c/on-nodes test nodes
               (fn [_ _]
-                ; Hosts must hear how it ends.
+                ; Exempt SSH, so that remote hosts still receive the command that ends the fault.
                 (filter! :OUTPUT :-p :tcp :--sport 22 :-j :ACCEPT)
                 (filter! :OUTPUT "!" :-o :lo+ :-m :statistic :--mode :random :--probability share :-j :DROP))))
 
@@ -91,7 +92,7 @@
   (c/exec :bash :-c "! ip link show lo-delay &>/dev/null || ip link del lo-delay"))
 
 (defn delay!
-  "Delays the packets that nodes send to others, by up to so many milliseconds each."
+  "Delays each packet that the nodes send to other nodes by a random time of up to `milliseconds`."
   [{:keys [addresses] :as test} nodes milliseconds]
   (c/on-nodes test nodes
               (fn [_ node] (c/exec :python3 :-c (slurp "delay") milliseconds (vals (dissoc addresses node))))))
@@ -101,7 +102,7 @@
   (c/on-nodes test (fn [_ _] (end-delay!))))
 
 (def ^:private hosts
-  "An OS that begins and ends with a network that works, also after a test that was broken off."
+  "A Jepsen OS that clears all network faults at setup and teardown, including faults left by an aborted test."
   (let [repair! #(do (doseq [chain [:INPUT :OUTPUT]] (c/exec :iptables :-w :-F chain))
                      (end-delay!))]
     (reify os/OS
@@ -109,31 +110,31 @@
       (teardown! [_ _ _] (repair!)))))
 
 (defn on-hosts
-  "The part of a test that says that nodes are hosts reached by SSH, as root."
+  "Returns the test settings for nodes on remote hosts that are reached by SSH as root."
   [nodes]
   {:net       packet-filter
    :os        hosts
    :addresses (into {} (for [node nodes] [node (.getHostAddress (InetAddress/getByName node))]))})
 
 (defn in-namespaces
-  "The part of a test that says that nodes run on this machine, in network namespaces."
+  "Returns the test settings for nodes in network namespaces on this machine."
   [nodes]
   {:remote    (->NamespaceRemote nil)
    :net       packet-filter
    :os        (namespaces nodes)
    :addresses (into {} (map-indexed (fn [i node] [node (str "198.18.0." (inc i))]) nodes))})
 
-(def cluster-port "Where nodes talk to each other."  7801)
+(def cluster-port "The port for traffic between nodes." 7801)
 
 (defn cluster-addresses
-  "Where nodes are found by each other."
+  "Returns the host:port addresses at which the nodes reach each other."
   [test nodes]
   (map #(str (get (:addresses test) %) ":" cluster-port) nodes))
 
 (defn own-address
-  "The address at which nodes reach this process."
+  "Returns the address at which the nodes can reach this process."
   [test]
   (with-open [socket (DatagramSocket.)]
-    ; Sends nothing: the kernel only chooses the way.
+    ; Connecting a UDP socket sends no packet. It only makes the kernel choose a route and a source address.
     (.connect socket (InetSocketAddress. ^String (get (:addresses test) (first (:nodes test))) 9))
     (.getHostAddress (.getLocalAddress socket))))

@@ -1,6 +1,6 @@
 (ns jepsen.elastickv.matrix
-  "Each workload with each of several sets of faults. Any number of processes share the work, and the table of the results:
-  a directory with a file for each row."
+  "Runs each workload with each of several sets of faults. Any number of processes can share the work. They coordinate
+  through a directory that has one file for each row of the results table."
   (:refer-clojure :exclude [run!])
   (:require [clojure.java.io :as io]
             [clojure.string :as str]
@@ -12,11 +12,11 @@
 (def ^:private all-faults (vec (keys nemesis/packages)))
 
 (def each-and-all
-  "Every fault alone, and all of them at once."
+  "The default fault sets: each fault alone, and all faults together."
   (conj (mapv vector all-faults) all-faults))
 
 (defn parse-faults
-  "Sets of faults, separated by commas, such as kill,partition+loss,all,none."
+  "Parses comma-separated sets of faults, such as kill,partition+loss,all,none."
   [text]
   (for [names (str/split text #",")]
     (case names
@@ -32,7 +32,7 @@
     :else                             (str/join "+" (map name faults))))
 
 (defn- verdict
-  "In one word, and where to look if it is not the good one."
+  "Returns a one-word verdict. If the test is not valid, the verdict is followed by the path of the test's results."
   [{{:keys [valid?]} :results :as test}]
   (case valid?
     true "valid"
@@ -54,7 +54,7 @@
          " |\n")))
 
 (defn- run-test!
-  "Runs a test to its end, whatever that is."
+  "Runs a test and returns it. If the test crashes, logs the error and returns the test without results."
   [test]
   (let [prepared (jepsen/prepare-test test)]
     (try (jepsen/run! prepared)
@@ -63,10 +63,10 @@
            prepared))))
 
 (defn run!
-  "Runs the tests that have no row yet. The function makes a test from options."
+  "Runs the tests that have no row yet. `test-fn` creates a test from options."
   [test-fn {:keys [workloads fault-sets rows] :as options}]
   (.mkdirs (io/file rows))
-  ; The processes would fall over each other's links to the latest test.
+  ; Disable the links to the latest test, because parallel processes would race to update them.
   (with-redefs [store/update-symlink! (constantly nil)]
     (doseq [workload workloads
             faults   fault-sets

@@ -1,5 +1,5 @@
 (ns jepsen.elastickv.member
-  "This process as a member of the cluster that stores nothing: for what Redis clients cannot say."
+  "Runs a storageless Elastickv node in this process, for operations that Redis clients cannot express."
   (:require [clojure.java.io :as io]
             [jepsen.elastickv.machines :as machines])
   (:import (clojure.lang Reflector)
@@ -9,7 +9,8 @@
            (java.util Collection)))
 
 (def ^:private library
-  "The library as an application gets it, apart from the classes of Jepsen: both bring a logging of their own."
+  "The class loader of the library. It is isolated from Jepsen's classes, because the library's jar and Jepsen each
+  include their own logging implementation."
   (delay
     (let [jar (io/file "../samples/target/elastickv-client.jar")]
       (when-not (.isFile jar)
@@ -27,12 +28,12 @@
   (Reflector/invokeStaticMethod (class-of (str "io.elastickv.api." simple-name)) ^String method (object-array arguments)))
 
 (defn bytes-of
-  "The library's bytes of what is written as text."
+  "Converts a value to a string and returns it as the library's Bytes."
   [value]
   (api "Bytes" "utf8" (str value)))
 
 (defn thrown?
-  "Whether a throwable is one of the library's exceptions of this name."
+  "Returns whether a throwable is an instance of the library's exception class with the given simple name."
   [simple-name throwable]
   (and (realized? library)
        (instance? (class-of (str "io.elastickv.api." simple-name)) throwable)))
@@ -41,7 +42,7 @@
   [test]
   (let [thread   (Thread/currentThread)
         previous (.getContextClassLoader thread)]
-    ; The library's threads inherit it.
+    ; The library's threads inherit the context class loader.
     (.setContextClassLoader thread @library)
     (try
       (let [node (.. (Reflector/invokeStaticMethod (class-of "io.elastickv.embedded.Elastickv") "builder" (object-array 0))
@@ -59,19 +60,19 @@
       (finally (.setContextClassLoader thread previous)))))
 
 (defn member
-  "What joins the cluster of a test when first asked for something."
+  "Returns an empty holder for a test's storageless node, which joins the cluster on first use."
   []
   (atom nil))
 
 (defn node
-  "The running member of a test."
+  "Returns the test's storageless node, and starts the node if necessary."
   [{:keys [member] :as test}]
   (or @member
       (locking member
         (or @member (reset! member (start! test))))))
 
 (defn leave!
-  "Ends the member of a test if it runs."
+  "Closes the test's storageless node if it is running."
   [{:keys [member]}]
   (locking member
     (when-let [node @member]
@@ -79,29 +80,30 @@
       (.close node))))
 
 (defn- known
-  "The names of the nodes that the member of a test knows, if it runs, and that match."
+  "Returns the names of the known nodes that match a predicate, or nil if the storageless node is not running."
   [{:keys [member]} matches?]
   (when-let [node @member]
     (set (for [info (.. node cluster nodes) :when (matches? info)] (.name info)))))
 
 (defn leaving
-  "The nodes that are giving away what they have."
+  "Returns the nodes that are being drained."
   [test]
   (known test #(= "DRAINING" (str (.lifecycle %)))))
 
 (defn left
-  "The nodes of a test that are members no more."
+  "Returns the test's nodes that have left the cluster."
   [{:keys [nodes] :as test}]
   (when-let [members (known test #(.member %))]
     (remove members nodes)))
 
 (defn store
-  "The store as the member of a test sees it."
+  "Returns the store of the test's storageless node."
   [test]
   (.store (node test)))
 
 (defn snapshot
-  "Keys of one slot at one moment: a map of each to [text version], or to nil if it does not exist."
+  "Reads a consistent snapshot of keys in one slot. Returns a map from each key to [text version], or to nil if the key
+  does not exist."
   [test ids]
   (let [builder (api "Batch" "builder")]
     (doseq [id ids]
@@ -112,7 +114,8 @@
                 [(.. found value toUtf8) (.version found)])))))
 
 (defn write-unless-changed!
-  "Writes texts to keys of one slot, all at once, if all keys of a snapshot are as they were in it. Whether they were."
+  "Atomically writes texts to keys in one slot, provided that no key in the snapshot has changed. Returns whether the
+  write was applied."
   [test snapshot texts]
   (let [builder (api "Batch" "builder")]
     (doseq [[id [_ version]] snapshot]
@@ -124,7 +127,7 @@
     (.applied (.execute (store test) (.build builder)))))
 
 (defn write-ballast!
-  "Writes so many mebibytes, all over the slots. Nobody reads them."
+  "Writes the given number of mebibytes of filler data, spread over the slots. The data is never read."
   [test mebibytes]
   (let [value (api "Bytes" "copyOf" (byte-array (bit-shift-left 1 20)))]
     (dotimes [i mebibytes]
@@ -132,7 +135,7 @@
     [:written mebibytes]))
 
 (defn- key-in
-  "Some key that belongs to a shard."
+  "Returns a key that belongs to the given shard."
   [shard]
   (->> (range)
        (map #(bytes-of (str "key-" %)))
@@ -140,10 +143,10 @@
        first))
 
 (defn- silent
-  "The shards in which a key cannot be read, all asked at once: what they say, by number."
+  "Reads one key from every shard in parallel. Returns a map from the ID of each failing shard to its error message."
   [test]
   (->> (.. (node test) cluster shards)
-       (remove #(.isEmpty (.slots %))) ; just merged
+       (remove #(.isEmpty (.slots %))) ; A shard that was just merged has no slots.
        (pmap (fn [shard]
                (try (.get (store test) (key-in shard))
                     nil
@@ -152,8 +155,8 @@
        (into (sorted-map))))
 
 (defn await-shards
-  "Waits until a key of every shard can be read: {:answer-after seconds}, or {:silent shards} if some still cannot after so many
-  seconds."
+  "Waits until a key of every shard can be read. Returns {:answer-after seconds} on success, or {:silent shards} if some
+  shards still fail after `seconds`."
   [test seconds]
   (let [began (System/nanoTime)]
     (loop []

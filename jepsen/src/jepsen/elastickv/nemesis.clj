@@ -1,5 +1,5 @@
 (ns jepsen.elastickv.nemesis
-  "The faults. Each comes and goes, alone or while others last."
+  "The faults that the tests inject. Each fault starts and stops independently, so faults can overlap."
   (:require [jepsen [control :as c]
                     [db :as db]
                     [nemesis :as n]
@@ -14,8 +14,8 @@
   (:import (java.time Duration)))
 
 (defn- toggled
-  "A package of a fault that begins and ends. Both functions get the test and return what they did. The test says :ending
-  if there will be no other fault."
+  "Returns a nemesis package constructor for a fault that alternately starts and stops. `begin!` and `end!` receive the
+  test and return a description of their action. For the final stop, the test has :ending set to true."
   [fault color begin! end!]
   (let [start (keyword (str "start-" (name fault)))
         stop  (keyword (str "stop-" (name fault)))]
@@ -35,7 +35,7 @@
        :perf            #{{:name (name fault) :start #{start} :stop #{stop} :color color}}})))
 
 (defn- grudge
-  "Which nodes drop the packets of which others."
+  "Returns a Jepsen grudge, which maps each node to the nodes whose packets it drops."
   [{:keys [nodes] :as test} kind]
   (let [shuffled (rand/shuffle nodes)
         isolate  (fn [node] (n/complete-grudge (n/split-one node nodes)))]
@@ -45,7 +45,7 @@
       :halves          (n/complete-grudge (n/bisect shuffled))
       :majorities-ring (n/majorities-ring nodes)
       :bridge          (n/bridge shuffled)
-      ; It hears nobody and is heard; or the other way round.
+      ; One-way partitions: a :deaf node can send but not receive, and a :mute node can receive but not send.
       :deaf            {(first shuffled) (set (rest shuffled))}
       :mute            (zipmap (rest shuffled) (repeat #{(first shuffled)})))))
 
@@ -63,7 +63,9 @@
     [kind grudge]))
 
 (defn- victims
-  "Mostly one node, so that there is something to be wrong while several faults last; all of them at times, or always."
+  "Chooses the nodes that a fault affects. Usually chooses one node, so that the cluster still serves operations that
+  can be checked while several faults overlap. Sometimes chooses a random subset. With :all-at-once, always chooses all
+  nodes."
   [{:keys [nodes all-at-once]}]
   (cond all-at-once           nodes
         (< (rand/double) 0.7) [(rand/nth nodes)]
@@ -75,7 +77,8 @@
     (c/on-nodes test (victims test) (partial f db))))
 
 (defn- kill-victims!
-  "Kills all nodes, if it is all, at the same moment, as a power cut does: on a busy machine commands take unevenly long."
+  "Kills the chosen nodes. With :all-at-once, the kills are scheduled for the same instant to imitate a power failure,
+  because commands take varying times on a busy machine."
   [{:keys [db all-at-once] :as test}]
   (let [moment (when all-at-once (+ 2000 (System/currentTimeMillis)))]
     (c/on-nodes (assoc test :kill-at moment) (victims test) (partial db/kill! db))))
@@ -86,7 +89,7 @@
     (c/on-nodes test (partial f db))))
 
 (defn- lose-packets!
-  "Lets some nodes lose a part of what they are sent."
+  "Makes some nodes drop a fraction of their outgoing packets."
   [test]
   (let [share (rand/nth [0.05 0.2 0.5])
         lossy (victims test)]
@@ -99,7 +102,7 @@
   :reliable)
 
 (defn- delay-packets!
-  "Lets what some nodes send arrive late, and not in order."
+  "Delays and reorders the outgoing packets of some nodes."
   [test]
   (machines/delay-nothing! test)
   (let [milliseconds (rand/nth [20 100 500])
@@ -113,7 +116,7 @@
   :punctual)
 
 (defn- set-clocks!
-  "Lets the clocks of some nodes jump, each by a time of its own, forwards or backwards: milliseconds or hours."
+  "Makes the clocks of some nodes jump forward or backward, each by a different amount between milliseconds and hours."
   [{:keys [largest-jump-ms] :or {largest-jump-ms 7200000} :as test}]
   (c/on-nodes test (victims test)
               (fn [_ node]
@@ -127,15 +130,15 @@
   :correct)
 
 (defn- attempt
-  "What f returns, or what the cluster says instead: it may refuse, or not be done in time."
+  "Returns the result of f, or the error message if the cluster rejects the request or times out."
   [f]
   (try (f)
        (catch Exception e
          (if (member/thrown? "ElastickvException" e) (ex-message e) (throw e)))))
 
 (defn- recurring
-  "A package of something that is done again and again, some times in each interval. The function gets the test, and returns
-  what it did."
+  "Returns a nemesis package constructor for an action that runs on average `times` times per interval. f receives the
+  test and returns a description of its action."
   [fault color times f]
   (fn [{:keys [interval]}]
     {:nemesis   (reify
@@ -149,7 +152,8 @@
      :perf      #{{:name (name fault) :fs #{fault} :color color}}}))
 
 (defn- rearrange!
-  "One step on the placement, as an operator may ask for it: what is begun and takes longer goes on."
+  "Requests one random placement operation, as an operator might. An operation that outlasts the timeout continues in
+  the background."
   [test]
   (let [cluster  (.cluster (member/node test))
         patience (Duration/ofSeconds 1)
@@ -170,18 +174,18 @@
                     [:transfer id replica]))))
 
 (def ^:private last-harm
-  "When a node was last down to lose something."
+  "The System/nanoTime at which a node was last killed in order to damage or delete its files."
   (atom (System/nanoTime)))
 
 (defn- down!
-  "Kills a node, for its files to be harmed."
+  "Kills a node so that its files can be damaged or deleted."
   [{:keys [db] :as test} node]
   (db/kill! db test node)
   (reset! last-harm (System/nanoTime)))
 
 (defn- up?
-  "Whether the leader has heard from a replica within some nanoseconds. A new leader that has not counts from its election, but
-  does not know how far the replica is."
+  "Returns whether the leader has heard from a replica within the last `nanos` nanoseconds. A new leader measures this
+  time from its election, even without contact, so the replica's match index must also be known."
   [replica nanos]
   (or (.leader replica)
       (and (.voter replica)
@@ -189,8 +193,8 @@
            (< (.toNanos (.sinceLastContact replica)) nanos))))
 
 (defn- whole?
-  "Whether every shard has all its replicas, and they are up: one of them may be lost then. What a leader heard before the last
-  harm says nothing."
+  "Returns whether every shard has all its replicas and all of them are up, so that losing one replica is safe. Contacts
+  from before the last damage to a node do not count."
   [test]
   (let [cluster (.cluster (member/node test))
         recent  (min (.toNanos (Duration/ofSeconds 1)) (- (System/nanoTime) @last-harm))]
@@ -201,14 +205,14 @@
             (.shards cluster))))
 
 (defn- wipe!
-  "Lets a node lose its disk, and come back as a new one with its name."
+  "Deletes a node's data and restarts the node under the same name."
   [{:keys [db] :as test} node]
   (down! test node)
   (disk/forget! node)
   (db/start! db test node))
 
 (defn- on-one-if-whole
-  "Calls f with the test and a node if the cluster can do without it."
+  "Returns a function that calls f with the test and a random node, but only if the cluster can tolerate losing a node."
   [f]
   (fn [{:keys [nodes] :as test}]
     (if (whole? test)
@@ -216,7 +220,8 @@
       :another-is-missing)))
 
 (defn- corrupt!
-  "Damages a file of a node while it is down. What it cannot repair it refuses to start with, and is given an empty directory."
+  "Kills a node, damages one of its files and restarts the node. If the node cannot repair the damage and refuses to
+  start, it is restarted with an empty directory."
   [{:keys [db] :as test} node]
   (down! test node)
   (let [damage (disk/damage! node)]
@@ -228,14 +233,15 @@
       [damage outcome])))
 
 (defn- fill-disks!
-  "Leaves some nodes no space, and writes more than the files of their logs have room for."
+  "Fills the disks of some nodes, and then writes more data than their existing log files can hold."
   [test]
   (let [full (victims test)]
     (c/on-nodes test full (fn [_ node] (disk/fill! node)))
     [full (attempt #(member/write-ballast! test 16))]))
 
 (defn- free-disks!
-  "Gives the disks their space back, and restarts the nodes that had none. Returns the last words of these: they stopped."
+  "Restores the disks and restarts the nodes whose disks were full. Returns the last log line of each of these nodes,
+  which shows why the node stopped."
   [{:keys [db] :as test}]
   (->> (c/on-nodes test (fn [_ node]
                           (when (disk/free! node)
@@ -251,14 +257,16 @@
   (.drainNode (.cluster (member/node test)) node (Duration/ofSeconds seconds)))
 
 (defn- leave!
-  "Lets a node give away all that it has. That goes on by itself: while somebody waits for it, no other fault comes or goes."
+  "Starts draining a random node. The drain continues in the background, because waiting for it would keep other faults
+  from starting or stopping."
   [{:keys [nodes] :as test}]
   (let [leaving (rand/nth nodes)]
     [leaving (attempt #(do (drain! test leaving 1)
                            :left))]))
 
 (defn- return!
-  "Lets new nodes join in place of those that have left; at the end also of those that still have to."
+  "Replaces the nodes that have left with new, empty nodes. At the end of the test, first waits for the drains that are
+  still in progress."
   [{:keys [ending] :as test}]
   (when ending
     (doseq [leaving (member/leaving test)]
@@ -269,7 +277,7 @@
                 (node/await-start node (if ending 15 2)))))
 
 (def packages
-  "The faults by name: functions of the options of a test."
+  "Maps each fault name to a function that builds its nemesis package from the test options."
   {:partition  (toggled :partition "#E9DCA0" cut! heal!)
    :loss       (toggled :loss "#D1E8A0" lose-packets! lose-nothing!)
    :delay      (toggled :delay "#A8E8D1" delay-packets! delay-nothing!)
@@ -283,11 +291,12 @@
    :corruption (recurring :corruption "#B8B8B8" 1/2 (on-one-if-whole corrupt!))})
 
 (def answering
-  "The last that a nemesis does: it waits until every shard answers, for a while."
+  "The :f of the final nemesis operation, which waits a limited time until every shard responds."
   :await-shards)
 
 (defn- await-shards
-  "The package of that. The value says how long it took, or what did not answer by then."
+  "Returns the package for the final operation. The operation's value reports how long the wait took, or which shards
+  did not respond."
   [seconds]
   {:nemesis         (reify
                       n/Reflection
@@ -299,6 +308,7 @@
    :final-generator {:type :info :f answering}})
 
 (defn package
-  "All of the faults that the options name, together. After the last is repaired, all shards have some seconds to answer."
+  "Combines all faults that the options name into one package. After the last fault is repaired, all shards must respond
+  within `seconds`."
   [{:keys [faults] :as options} seconds]
   (nc/compose-packages (conj (mapv #((packages %) options) faults) (await-shards seconds))))

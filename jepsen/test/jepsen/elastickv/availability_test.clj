@@ -5,7 +5,8 @@
             [jepsen.elastickv.availability :as availability]))
 
 (defn- verdict
-  "On a cluster of two nodes whose network is healed after a second. They answer the given seconds later, and of the shards that is said."
+  "Returns the checker's verdict for a two-node cluster whose network is healed after one second. `first-answers` gives
+  the seconds until each node responds, and `shards` is the result of waiting for the shards."
   [first-answers shards]
   (let [at      #(long (* 1e9 %))
         nemesis (fn [seconds f value] {:time (at seconds) :type :info :process :nemesis :f f :value value})

@@ -4,7 +4,7 @@
   (:import (java.io StringReader)))
 
 (defn- exit-code
-  "What the check says of a write of \"1\" that is followed by a read."
+  "Returns the exit code for a history in which a write of 1 is followed by a read that returns `seen`."
   [seen]
   (check/check! [(StringReader. (str "{:process 0, :type :invoke, :f :write, :key \"k\", :value \"1\", :time 0}\n"
                                      "{:process 0, :type :ok, :f :write, :key \"k\", :value \"1\", :time 1}\n"

@@ -5,13 +5,13 @@
   (:import (java.util List)))
 
 (defn- start
-  "A process that has begun its work once it has said something."
+  "Starts a shell process that stays alive, and waits until the process has run `command`."
   ^Process [command]
   (let [process (.start (ProcessBuilder. ^List ["sh" "-c" (str command "; echo there; exec sleep 60")]))]
     (.readLine (io/reader (.getInputStream process)))
     process))
 
-; On a busy machine a killed node takes seconds to go, and its namespace goes after it.
+; On a busy machine, a killed node takes seconds to exit, and its namespace exists until then.
 (deftest a-network-is-made-while-a-namespace-of-the-last-is-still-there
   (let [owner (start "true")
         pid   (str (.pid owner))]

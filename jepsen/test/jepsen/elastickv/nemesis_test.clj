@@ -3,7 +3,7 @@
             [jepsen.elastickv.nemesis :as nemesis])
   (:import (java.time Duration)))
 
-; As the library's, which is not on the class path.
+; Imitates the library's replica information, because the library is not on the class path.
 (definterface Info
   (^boolean leader [])
   (^boolean voter [])
@@ -22,8 +22,8 @@
   (are [up leader voter match-index millis] (= up (#'nemesis/up? (replica leader voter match-index millis) 500000000))
     true  true  true  9 0
     true  false true  9 499
-    ; It may have been harmed since.
+    ; The replica may have been damaged since this contact.
     false false true  9 500
-    ; Since its election the leader has heard nothing.
+    ; The leader has not heard from the replica since the election.
     false false true  0 1
     false false false 9 1))

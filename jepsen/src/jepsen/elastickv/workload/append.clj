@@ -1,6 +1,7 @@
 (ns jepsen.elastickv.workload.append
-  "Transactions that read lists and append to them, checked by Elle for strict serializability. The lists of one transaction
-  share a slot; there are several slots. A transaction reads its lists at one moment and writes them if none has changed since."
+  "Transactions that read lists and append to them, checked by Elle for strict serializability. The workload uses
+  several slots, but the lists of one transaction share a slot. A transaction reads a consistent snapshot of its lists
+  and writes them only if none has changed."
   (:require [clojure.string :as str]
             [jepsen [client :as client]
                     [generator :as gen]]
@@ -12,7 +13,7 @@
 (def ^:private slots 4)
 
 (defn- id-of
-  "Lists that are equal modulo the number of slots share one."
+  "Returns the key of list k. Lists whose numbers are equal modulo `slots` share a slot."
   [k]
   (str "{append-" (mod k slots) "}-" k))
 
@@ -20,7 +21,7 @@
 (defn- elements [text] (if text (mapv parse-long (str/split text #" ")) []))
 
 (defn- run-steps
-  "The steps with what they read, and the lists that they leave, from lists by name."
+  "Applies a transaction's steps to a map of lists. Returns the steps with their read results, and the resulting lists."
   [lists steps]
   (reduce (fn [[done lists] [f k value]]
             (case f
@@ -42,7 +43,7 @@
       done)))
 
 (defn- step-through!
-  "A transaction of one step, as a command to a node."
+  "Runs a single-step transaction as one Redis command."
   [connection [f k value :as step]]
   (let [id (id-of k)]
     (case f

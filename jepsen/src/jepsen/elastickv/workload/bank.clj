@@ -1,5 +1,6 @@
 (ns jepsen.elastickv.workload.bank
-  "Accounts in one slot: transfers between them are atomic, so every read, through whichever node, finds the same total."
+  "Transfers money between accounts in one slot. Transfers are atomic, so every read through any node must see the same
+  total."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.elastickv [client :as c]
@@ -10,7 +11,8 @@
 (defn- id-of [account] (str "{bank}-" account))
 
 (defn- transfer!
-  "Whether the money was moved; it is not if there is too little, or the accounts have changed meanwhile."
+  "Attempts a transfer and returns whether it was applied. A transfer fails if the balance is too low or an account
+  changed concurrently."
   [test {:keys [from to amount]}]
   (let [snapshot (member/snapshot test [(id-of from) (id-of to)])
         balance  #(parse-long (first (get snapshot (id-of %))))]
@@ -22,7 +24,7 @@
   client/Client
   (open! [this test node] (assoc this :connection (c/connection test node)))
   (setup! [_ {:keys [accounts total-amount] :as test}]
-    ; Every client comes here; the first one makes the accounts.
+    ; Every client runs this setup, but only the first client creates the accounts.
     (let [ids (map id-of accounts)]
       (member/write-unless-changed! test (zipmap ids (repeat nil)) (zipmap ids (cons total-amount (repeat 0))))))
   (invoke! [_ {:keys [accounts] :as test} {:keys [f value] :as op}]

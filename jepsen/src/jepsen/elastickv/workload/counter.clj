@@ -1,6 +1,6 @@
 (ns jepsen.elastickv.workload.counter
-  "Counters, each checked by itself: an increment says what it made of the counter, so one that takes effect twice, or is
-  lost, shows in the next answer."
+  "Independent counters. Each increment returns the new value, so a lost or duplicated increment is visible in the next
+  response."
   (:require [jepsen [checker :as checker]
                     [client :as client]
                     [generator :as gen]
@@ -16,7 +16,7 @@
   Model
   (step [_ {:keys [f value]}]
     (let [next (case f :increment (inc total) :read total)]
-      ; Without an answer, any will do.
+      ; An operation without a response is consistent with any value.
       (if (or (nil? value) (= value next))
         (->Counter next)
         (model/inconsistent (str (name f) " answers " value " where " next " is due"))))))
@@ -39,7 +39,8 @@
   (close! [_ _] (c/close! connection)))
 
 (defn workload
-  "Few operations on each counter, for the checker's sake: see the registers."
+  "Returns the counter workload. Each counter gets only a few operations to keep checking affordable, as in the register
+  workload."
   [{:keys [nodes]}]
   (let [threads (count nodes)]
     {:client    (->CounterClient nil)

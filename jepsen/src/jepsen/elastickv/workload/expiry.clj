@@ -1,5 +1,6 @@
 (ns jepsen.elastickv.workload.expiry
-  "Keys that expire: none vanishes early, lives on, or comes back once it was seen gone, whichever node is asked."
+  "Keys with a time to live. On every node, a key must not expire early, outlive its expiry, or reappear after it was
+  seen to be gone."
   (:require [jepsen [checker :as checker]
                     [client :as client]
                     [generator :as gen]
@@ -13,11 +14,13 @@
            (redis.clients.jedis.params SetParams)))
 
 (def ^:private largest-jump-ms
-  "By how much a fault may set a clock wrong: by less than keys live, so that there is something to check."
+  "The largest clock offset for this workload. It is shorter than the lifetime of most keys, so that early expiry can
+  still be detected."
   500)
 
 (defn- clock-bound-ms
-  "By how much a key may live longer or shorter than asked: what the clocks of two leaders may differ by."
+  "Returns the tolerated error in a key's lifetime, which is the largest possible difference between the clocks of two
+  leaders."
   [{:keys [faults]}]
   (+ 200 (if (some #{:clock} faults) (* 2 largest-jump-ms) 0)))
 
@@ -42,7 +45,8 @@
   (close! [_ _] (c/close! connection)))
 
 (defn- check-key
-  "What is wrong with the reads of a key that was put once. If it is unknown whether and when that was, nothing is."
+  "Returns the anomalies in the reads of a key that was written once. Returns nil if the write was not acknowledged,
+  because its effect and time are then unknown."
   [test history]
   (when-let [put (first (h/oks (h/filter (h/has-f? :put) history)))]
     (let [begun    #(:time (h/invocation history %))

@@ -1,6 +1,6 @@
 (ns jepsen.elastickv.workload.register
-  "Registers, each checked by itself: reads and writes through every node, whether it leads, follows or only forwards;
-  compare-and-set by the Java API, as Redis has none."
+  "Independent registers. Reads and writes go through every node, whether the node is the leader, is a follower or only
+  forwards requests. Compare-and-set uses the Java API, because Redis has no such command."
   (:require [jepsen [checker :as checker]
                     [client :as client]
                     [generator :as gen]
@@ -24,7 +24,7 @@
       (c/complete op #{:read}
         #(case f
            :read  (let [found (c/redis connection (fn [^Jedis jedis] (.get jedis id)))]
-                    ; To the model, a read of nil may have found anything.
+                    ; Use :absent, because the model treats a read of nil as a read of an unknown value.
                     (assoc op :type :ok :value (independent/tuple k (if found (parse-long found) :absent))))
            :write (do (c/redis connection (fn [^Jedis jedis] (.set jedis id (str v))))
                       (assoc op :type :ok))
@@ -40,8 +40,9 @@
 (defn- cas [_ _] {:f :cas :value [(rand/long 5) (rand/long 5)]})
 
 (defn workload
-  "More reads than writes, few operations on each key, and pauses: a stale read is one only if no write overlaps it, and the
-  work of the checker doubles with each write whose outcome is unknown."
+  "Returns the register workload. It has more reads than writes and pauses between operations, because a stale read is
+  detectable only if no write overlaps it. Each key gets few operations, because the checker's work doubles with each
+  write whose outcome is unknown."
   [{:keys [nodes]}]
   (let [threads (count nodes)]
     {:client    (->RegisterClient nil)
@@ -54,6 +55,6 @@
                   (fn [_]
                     (->> (gen/mix [r r r w w cas])
                          (gen/stagger 1/20)
-                         ; Keys end at different times, so that some are quiet while others are written.
+                         ; Vary the number of operations per key, so that some keys are idle while others are written.
                          (gen/limit (+ 40 (rand/long 40)))
                          (gen/process-limit (+ threads 6)))))}))

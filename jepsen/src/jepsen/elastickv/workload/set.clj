@@ -1,6 +1,6 @@
 (ns jepsen.elastickv.workload.set
-  "A set that is spread over all shards: each element is a key. Reads ask for all of them; none may be missing that was added
-  before, whatever happened to its shard."
+  "A set that is spread over all shards, with one key per element. Each read requests all elements. Every element that
+  was added before the read must be present, regardless of what happened to its shard."
   (:refer-clojure :exclude [set])
   (:require [jepsen [checker :as checker]
                     [client :as client]
