@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** All kinds of run, small: that they work, not how fast. */
+/** Runs a small version of every benchmark to check that it works. The speed is not checked. */
 @Timeout(240)
 @Tag("extended")
 class BenchmarkIT {

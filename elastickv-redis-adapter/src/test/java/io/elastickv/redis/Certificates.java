@@ -16,7 +16,10 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** A key store made by the JDK's keytool: an authority, and the keys "valid", "expired" and "stranger". */
+/**
+ * A key store created with the JDK's keytool. It contains a certificate authority and the keys "valid", "expired" and
+ * "stranger".
+ */
 record Certificates(Path file) {
 
     private static final String PASSWORD = "changeit";
@@ -26,7 +29,7 @@ record Certificates(Path file) {
         made.add("authority", "-dname CN=authority -ext bc:c");
         made.add("valid", "-dname CN=valid -signer authority");
         made.add("expired", "-dname CN=expired -signer authority -startdate -10d");
-        // Under the authority's name, or a client would not even show it.
+        // Use the authority's name, because a client would otherwise not even present this certificate.
         made.add("stranger", "-dname CN=authority");
         return made;
     }
@@ -50,7 +53,7 @@ record Certificates(Path file) {
         return KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray());
     }
 
-    /** Empty if there is no such alias. */
+    /** Returns a key store that contains only the given aliases. The result is empty if none of the aliases exists. */
     private KeyStore only(String... aliases) throws GeneralSecurityException, IOException {
         KeyStore store = load();
         for (String other : Collections.list(store.aliases())) {
@@ -61,7 +64,10 @@ record Certificates(Path file) {
         return store;
     }
 
-    /** Trusts the authority, unless others are named. */
+    /**
+     * Returns a context with the key {@code own}. The context trusts the given aliases, or the authority if none is
+     * given.
+     */
     SSLContext context(String own, String... trusted) throws Exception {
         KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
         keys.init(only(own), PASSWORD.toCharArray());

@@ -5,12 +5,12 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
 import java.nio.file.Path;
 
-/** An application that is deployed into a running JVM: see {@link UndeployIT}. */
+/** An application that {@link UndeployIT} deploys into a running JVM. */
 public final class Deployment {
 
     private Deployment() {}
 
-    /** Uses a node and its Redis port, and closes both. */
+    /** Starts a node and its Redis adapter, uses them and closes them. */
     public static void run(int port, Path directory) throws Exception {
         try (ElastickvNode node = Elastickv.builder()
                         .name("n1")

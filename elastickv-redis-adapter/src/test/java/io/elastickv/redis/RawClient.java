@@ -12,7 +12,9 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 
-/** Sends bytes and returns the bytes of replies, so that nothing a client library does hides a difference. */
+/**
+ * A client that sends raw bytes and returns raw replies, so that no client library can hide a difference from Redis.
+ */
 final class RawClient implements AutoCloseable {
 
     private final Socket socket;
@@ -61,12 +63,12 @@ final class RawClient implements AutoCloseable {
         socket.getOutputStream().write(latin1.getBytes(ISO_8859_1));
     }
 
-    /** Says that nothing more will be sent; replies still come. */
+    /** Shuts down the client's output. Replies can still be read. */
     void end() throws IOException {
         socket.shutdownOutput();
     }
 
-    /** Whether nothing comes for so long. If something does, its first byte is gone. */
+    /** Returns whether no data arrives within the given time. If data arrives, its first byte is consumed. */
     boolean isSilentFor(Duration time) throws IOException {
         int before = socket.getSoTimeout();
         socket.setSoTimeout((int) time.toMillis());
@@ -80,14 +82,14 @@ final class RawClient implements AutoCloseable {
         }
     }
 
-    /** The bytes of one reply; empty at the end of the stream. */
+    /** Returns the bytes of one reply, or an empty string at the end of the stream. */
     String reply() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         read(out);
         return out.toString(ISO_8859_1);
     }
 
-    /** Everything until the server ends the connection. */
+    /** Returns all remaining bytes until the server closes the connection. */
     String rest() throws IOException {
         return new String(in.readAllBytes(), ISO_8859_1);
     }

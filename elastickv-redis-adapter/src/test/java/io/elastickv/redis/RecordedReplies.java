@@ -10,16 +10,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 
-/** The commands of {@code redis-replies.txt} with what a Redis server replied to them. */
+/** The commands in {@code redis-replies.txt}, with the replies that a real Redis server sent. */
 final class RecordedReplies {
 
-    /** A block of commands that begins with an empty store. */
+    /** A sequence of commands that starts with an empty store. */
     record Block(String name, List<Exchange> exchanges) {}
 
-    /** A command and its reply, made comparable. */
+    /** A command and its expected reply in normalized form. */
     record Exchange(char mode, String command, String reply) {
 
-        /** The reply without what may differ. */
+        /** Normalizes a reply by removing the parts that may legitimately differ. */
         String comparable(String actual) {
             return switch (mode) {
                 case '!' -> actual.replaceAll("\\d+", "9");

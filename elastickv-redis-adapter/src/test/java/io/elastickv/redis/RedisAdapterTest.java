@@ -266,7 +266,7 @@ class RedisAdapterTest {
         long before = cluster.operations();
         int requests = 2000;
         for (int i = 0; i < requests; i++) {
-            // Different keys in between keep the reads from becoming one.
+            // Vary the keys so that the adapter does not merge the reads.
             client.send(RawClient.array("MGET", "a", "k" + i));
         }
         AtomicLong seen = new AtomicLong(-1);
@@ -278,7 +278,7 @@ class RedisAdapterTest {
         assertThat(cluster.operations() - before).isEqualTo(requests);
     }
 
-    /** Redis takes any number of commands before the first reply is read, and clients' pipelines rely on it. */
+    /** Redis accepts any number of commands before the client reads a reply, and pipelining clients rely on this. */
     @Test
     void manyCommandsMayBeSentBeforeAReplyIsRead() throws Exception {
         RedisAdapter adapter = start(builder());
@@ -303,7 +303,7 @@ class RedisAdapterTest {
         }
     }
 
-    /** A part of a command that comes late must not keep what came before it in memory. */
+    /** An incomplete command at the end of the input must not keep the earlier input in memory. */
     @Test
     void whatWasReadIsNotKept() throws IOException {
         RawClient client = connect(start(builder()));
@@ -353,7 +353,7 @@ class RedisAdapterTest {
     }
 
     @Test
-    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // it would hang in a write
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // A failure would block in a socket write.
     void whoSendsWithoutEverReadingIsDisconnected() throws Exception {
         try (RedisServer server = new RedisServer(cluster.node(0), impatient());
                 RawClient client = new RawClient(server.address());

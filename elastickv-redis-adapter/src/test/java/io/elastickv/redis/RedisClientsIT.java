@@ -50,7 +50,7 @@ import redis.clients.jedis.params.ScanParams;
 import redis.clients.jedis.params.SetParams;
 import redis.clients.jedis.resps.ScanResult;
 
-/** Clients as applications use them, plain and in cluster mode, against three nodes. */
+/** Tests common Redis client libraries, in standalone and in cluster mode, against three nodes. */
 @Timeout(120)
 class RedisClientsIT {
 
@@ -221,7 +221,8 @@ class RedisClientsIT {
         io.lettuce.core.cluster.RedisClusterClient client =
                 io.lettuce.core.cluster.RedisClusterClient.create("redis://127.0.0.1:" + port(0));
         try (StatefulRedisClusterConnection<String, String> connection = client.connect()) {
-            // Transactions belong to a connection: in a cluster, that to the node which has the slot.
+            // A transaction belongs to one connection. In cluster mode, use the connection to the node that owns the
+            // slot.
             RedisClusterNode node = client.getPartitions().getPartitionBySlot(SlotHash.getSlot("{t}a"));
             RedisCommands<String, String> redis =
                     connection.getConnection(node.getNodeId()).sync();

@@ -10,12 +10,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** Every recorded command, byte for byte. Point it at a cluster by saying which node. */
+/** Replays every recorded command and compares the replies byte for byte. A subclass supplies the node to test. */
 abstract class RedisCommandsContract {
 
     private RedisAdapter adapter;
 
-    /** The node to put the adapter on; whoever gives it closes it. */
+    /** Returns the node on which to start the adapter. The subclass is responsible for closing the node. */
     abstract ElastickvNode node();
 
     @BeforeEach

@@ -16,7 +16,10 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sends the same random commands to a Redis server, where one is installed, and to the adapter. */
+/**
+ * Sends the same random commands to a real Redis server and to the adapter, and compares the replies. Requires an
+ * installed Redis server.
+ */
 class RedisDifferentialIT {
 
     private static final Path SERVER = Path.of("/usr/bin/redis-server");
@@ -94,12 +97,15 @@ class RedisDifferentialIT {
         compareReplies(new Transactions());
     }
 
-    /** The next command, given how many were sent before it. */
+    /** Generates the next command from the number of commands sent so far. */
     private interface Commands {
         String[] next(Random random, int number);
     }
 
-    /** Random commands in transactions, with what comes around them in a probable order, and sometimes out of it. */
+    /**
+     * Generates random transactions. The transaction control commands usually come in a valid order, but sometimes do
+     * not.
+     */
     private static final class Transactions implements Commands {
 
         private boolean open;
@@ -112,7 +118,8 @@ class RedisDifferentialIT {
                 return new String[] {new String[] {"WATCH", "MULTI", "FOO", "UNWATCH"}[random.nextInt(4)]};
             }
             if (!open) {
-                // Between WATCH and MULTI only what changes a key for Redis and for the adapter alike.
+                // Between WATCH and MULTI, use only commands for which Redis and the adapter agree on whether a key has
+                // changed.
                 open = choice < 60;
                 watching |= !open && choice < 75;
                 return open
@@ -125,7 +132,7 @@ class RedisDifferentialIT {
                 return new String[] {choice < 17 ? "EXEC" : "DISCARD"};
             }
             String[] command = any(random, 1);
-            // Their seconds may differ by one.
+            // The results of TTL and EXPIRETIME may differ by one second.
             return command[0].equals("TTL") || command[0].equals("EXPIRETIME") ? new String[] {"PING"} : command;
         }
     }
@@ -205,7 +212,7 @@ class RedisDifferentialIT {
                 .start();
     }
 
-    /** Seconds may pass between the two. */
+    /** Compares two replies, allowing for the seconds that may pass between the two requests. */
     private static boolean same(String[] command, String want, String got) {
         if (want.equals(got)) {
             return true;
@@ -221,7 +228,8 @@ class RedisDifferentialIT {
         String[] words = template.split(" ");
         for (int i = 0; i < words.length; i++) {
             if (words[i].equals("R")) {
-                // Never the same twice: which of two equal times is later depends on the millisecond.
+                // Avoid repeating a value, because the order of two equal relative times depends on the exact
+                // millisecond.
                 words[i] = Integer.toString(5000 + random.nextInt(1_000_000_000));
             }
             String[] choices = PLACEHOLDERS.get(words[i]);

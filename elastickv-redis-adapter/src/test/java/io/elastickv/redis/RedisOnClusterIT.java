@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The recorded commands, and sessions over several nodes, on a cluster of three real nodes. */
+/** Runs the recorded commands, and client sessions that span several nodes, on a cluster of three real nodes. */
 @Timeout(180)
 class RedisOnClusterIT extends RedisCommandsContract {
 

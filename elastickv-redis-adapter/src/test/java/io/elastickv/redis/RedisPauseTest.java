@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** {@code CLIENT PAUSE}, as its users see it: one client pauses, another one waits. */
+/** Tests {@code CLIENT PAUSE} from the outside: one client starts a pause, and another client has to wait. */
 @Timeout(60)
 class RedisPauseTest {
 

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What monitoring and clients ask of the server itself, where the answer is not Redis' to the byte. */
+/**
+ * Tests the server commands used by monitoring tools and clients whose replies are not byte-identical to those of
+ * Redis.
+ */
 @Timeout(60)
 class RedisServerCommandsTest {
 
@@ -98,7 +101,7 @@ class RedisServerCommandsTest {
                 .containsPattern("cmdstat_exec:calls=0,\\S*rejected_calls=1,failed_calls=0\r\n");
     }
 
-    /** As Redis 7.0 has it. */
+    /** The expected replies are those of Redis 7.0. */
     @Test
     void hintsTakeWhatRedisTakes() throws IOException {
         String[][] refused = {

@@ -210,7 +210,7 @@ class RedisTlsIT {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // JedisCluster is what most applications have.
+    @SuppressWarnings("deprecation") // Most applications still use JedisCluster.
     void clusterClientsWorkAsARestrictedUser() throws Exception {
         String rules = "on >pw ~app:* +@read +@write +@connection +cluster -@dangerous";
         int port = start(tls().user("app", rules));

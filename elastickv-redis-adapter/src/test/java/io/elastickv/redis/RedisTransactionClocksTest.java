@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Expiries in transactions when the adapter's clock is wrong: the store's counts, which stands still here. */
+/**
+ * Tests expiry in transactions when the adapter's clock is wrong. Only the store's clock may matter, and that clock is
+ * fixed in these tests.
+ */
 @Timeout(60)
 class RedisTransactionClocksTest {
 
@@ -28,7 +31,10 @@ class RedisTransactionClocksTest {
         cluster.close();
     }
 
-    /** What {@code EXEC} replies to the commands after {@code before}, and then {@code after}. */
+    /**
+     * Runs {@code before}, then {@code commands} in a transaction, and then {@code after}. Returns the replies to
+     * {@code EXEC} and to {@code after}.
+     */
     private String replies(int aheadSeconds, String before, String commands, String after) throws IOException {
         InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(NOW + 1000L * aheadSeconds));
         try (RedisAdapter adapter = RedisAdapter.builder(cluster.node(0))
@@ -85,7 +91,9 @@ class RedisTransactionClocksTest {
                 .isEqualTo("*2 :30000 $1 1 :30000 ");
     }
 
-    /** Another client gives a key more time, and the time that it had first passes, while it is renamed or copied. */
+    /**
+     * While a key is being renamed or copied, another client extends its expiry and the original expiry time passes.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"RENAME {t}a {t}b", "COPY {t}a {t}b", "MULTI; RENAME {t}a {t}b; EXEC"})
     void aKeyThatLivesOnIsNotLostOnTheWay(String commands) throws IOException {

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Transactions when others write, too, and when the store fails; what one client alone sees is among the recorded
- * replies.
+ * Tests transactions with concurrent writers and with store failures. The recorded replies cover the behavior for a
+ * single client.
  */
 @Timeout(120)
 class RedisTransactionsTest {
@@ -64,7 +64,7 @@ class RedisTransactionsTest {
         return connected;
     }
 
-    /** Sends the commands, which are to be queued, between MULTI and EXEC, and returns the reply of EXEC. */
+    /** Queues the commands between MULTI and EXEC, and returns the reply to EXEC. */
     private static String transaction(RawClient client, String... commands) throws IOException {
         assertThat(client.inline("MULTI")).isEqualTo("+OK\r\n");
         for (String command : commands) {
@@ -73,7 +73,10 @@ class RedisTransactionsTest {
         return client.inline("EXEC");
     }
 
-    /** Lets another writer set the key to {@code value} right before the operation with this number, from 0, begins. */
+    /**
+     * Makes another writer set the key to {@code value} just before the store operation with the given zero-based
+     * number starts.
+     */
     private void writeBeforeOperation(int number, String value) {
         AtomicInteger operations = new AtomicInteger();
         cluster.failure(() -> {
@@ -149,7 +152,7 @@ class RedisTransactionsTest {
         RawClient hurried = connect(start(Duration.ofMillis(50)));
         AtomicInteger puts = new AtomicInteger();
         cluster.failure(() -> {
-            // The put is an operation itself, and runs on the other thread of the store.
+            // The put is itself a store operation, and runs on the store's other thread.
             if (puts.getAndIncrement() % 2 == 0) {
                 cluster.node(0).asyncStore().put(KEY, Bytes.utf8("5")).join();
             }
@@ -229,7 +232,7 @@ class RedisTransactionsTest {
         commands[0] = "SET {t}b 1";
         assertThat(transaction(client, commands)).startsWith("-ERR transaction too large: ");
         assertThat(client.inline("GET {t}b")).isEqualTo("$-1\r\n");
-        // Without keys as well.
+        // The limit also applies to commands without keys.
         String[] many = new String[4000];
         Arrays.fill(many, "COMMAND");
         assertThat(transaction(client, many)).startsWith("-ERR transaction too large: ");
@@ -251,7 +254,8 @@ class RedisTransactionsTest {
                 assertThat(client.inline("GETRANGE {t}a 0 1")).isEqualTo("$2\r\n10\r\n");
             } else {
                 assertThat(reply).startsWith("*" + (changes + 1) + "\r\n+OK\r\n:4194304\r\n");
-                // One that has read something goes on where the store's answers arrive.
+                // A large transaction performs an extra read, so that it continues on the thread that delivers the
+                // store's results.
                 assertThat(cluster.operations() - before).isEqualTo(changes == 2 ? 1 : 2);
             }
         }
@@ -311,7 +315,7 @@ class RedisTransactionsTest {
         assertThat(client.inline("GET {t}a")).isEqualTo("$3\r\n" + clients * increments + "\r\n");
     }
 
-    /** Returns how often it had to try again. */
+    /** Increments the key with WATCH and MULTI, and returns the number of retries. */
     private static int incrementByWatch(RawClient client, int times) throws IOException {
         int conflicts = 0;
         for (int done = 0; done < times; ) {

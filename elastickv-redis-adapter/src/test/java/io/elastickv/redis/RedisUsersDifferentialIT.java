@@ -19,7 +19,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Gives the same ACL file to a Redis server, where one is installed, and to the adapter. */
+/**
+ * Loads the same ACL file into a real Redis server and into the adapter, and compares their behavior. Requires an
+ * installed Redis server.
+ */
 class RedisUsersDifferentialIT {
 
     private static final Path SERVER = Path.of("/usr/bin/redis-server");

@@ -4,7 +4,10 @@ import io.elastickv.redis.fake.FakeCluster;
 import java.nio.file.Path;
 import javax.net.ssl.SSLContext;
 
-/** Serves TLS in a JVM of its own: takes the file of {@link Certificates}, prints the port, ends with its input. */
+/**
+ * Runs a TLS adapter in a separate JVM. The argument is the key store file of {@link Certificates}. The program prints
+ * its port and exits when standard input is closed.
+ */
 public final class TlsServerMain {
 
     private TlsServerMain() {}

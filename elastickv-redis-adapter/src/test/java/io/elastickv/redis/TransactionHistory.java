@@ -19,21 +19,21 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Random transactions of several clients on a few keys, and whether they can have happened one after the other. Each
- * key is a list to which transactions append their number: so a value tells who wrote before it was read, and the last
- * value who wrote after that. If "must have come before" has no cycle, there is an order that explains all replies (as
- * Elle by Kingsbury and Alvaro has it).
+ * Runs random transactions from several clients on a few keys and checks that they are serializable. Each key holds a
+ * list to which transactions append their own number. A value that was read therefore identifies the writers before the
+ * read, and the final value identifies the writers after it. If the resulting dependency graph has no cycle, a serial
+ * order explains all replies. This is the method of Elle by Kingsbury and Alvaro.
  */
 final class TransactionHistory {
 
     private static final List<String> KEYS = List.of("{h}x", "{h}y", "{h}z");
 
-    /** What a transaction read of a key: the numbers in it. */
+    /** The list of transaction numbers that a transaction read from a key. */
     private record Read(int transaction, String key, List<Integer> value) {}
 
     private final long seed;
     private final List<Read> reads = new ArrayList<>();
-    /** Of each transaction those that must come after it. */
+    /** Maps each transaction to the transactions that must be ordered after it. */
     private final Map<Integer, Set<Integer>> after = new HashMap<>();
 
     private TransactionHistory(long seed) {
@@ -41,7 +41,8 @@ final class TransactionHistory {
     }
 
     /**
-     * Lets {@code clients} clients, in turn at each of the addresses, run so many transactions each, and checks them.
+     * Runs {@code transactions} transactions on each of {@code clients} clients and checks the history. The clients are
+     * assigned to the addresses in round-robin order.
      */
     static void check(List<InetSocketAddress> addresses, int clients, int transactions) throws Exception {
         TransactionHistory history = new TransactionHistory(Long.getLong("elastickv.seed", System.nanoTime()));
@@ -87,7 +88,7 @@ final class TransactionHistory {
                 }
                 String[] replies = redis.reply().split("\r\n");
                 assertThat(replies[0]).isEqualTo("*" + size);
-                // Clients see their own transactions in order.
+                // The transactions of one client must take effect in the client's order.
                 add(number, readKeys, replies, i == 0 ? number : number - 1);
             }
         }
@@ -148,7 +149,10 @@ final class TransactionHistory {
                 .isEmpty();
     }
 
-    /** Takes away, again and again, what nothing must come before. */
+    /**
+     * Repeatedly removes the transactions that have no predecessor and returns the rest, which is empty unless there is
+     * a cycle.
+     */
     private Set<Integer> cyclic() {
         Map<Integer, Integer> predecessors = new HashMap<>();
         after.forEach((number, later) -> later.forEach(each -> predecessors.merge(each, 1, Integer::sum)));

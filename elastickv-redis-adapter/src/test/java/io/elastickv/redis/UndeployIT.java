@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What application servers do: an application has a class loader, which must be garbage once the application has ended.
+ * Imitates an application server, in which an application's class loader must become unreachable after the application
+ * stops.
  */
 @Timeout(300)
 @Tag("extended")
@@ -35,7 +36,8 @@ class UndeployIT {
         }
         await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
             System.gc();
-            // The JDK itself keeps a class of the last one: that of the record that was compared last (JDK-8078641).
+            // The last loader is exempt, because the JDK retains the class of the record that was compared last
+            // (JDK-8078641).
             assertThat(loaders.subList(0, TIMES - 1)).allMatch(loader -> loader.get() == null);
         });
     }

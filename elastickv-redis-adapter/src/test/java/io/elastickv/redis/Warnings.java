@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
-/** Collects what is logged at WARN and above until it is closed. */
+/** Collects log messages at level WARN and above until this appender is closed. */
 public final class Warnings extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 
     private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
@@ -34,7 +34,7 @@ public final class Warnings extends AppenderBase<ILoggingEvent> implements AutoC
         return lines;
     }
 
-    /** Waits for the first, which must be the only one. */
+    /** Waits for a warning, checks that there is exactly one and returns it. */
     String only() {
         await().pollInterval(Duration.ofMillis(5)).until(() -> !lines.isEmpty());
         assertThat(lines).hasSize(1);

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The two commands as their user runs them: from a cluster of three into an empty one of a single node. */
+/**
+ * Runs the export and import commands as a user would, copying data from a three-node cluster to an empty single-node
+ * cluster.
+ */
 @Timeout(300)
 @Tag("extended")
 class BackupCommandsIT {

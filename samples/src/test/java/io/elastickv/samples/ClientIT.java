@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client as its user runs it, against a cluster in another process. */
+/** Runs the client jar as a user would, against a cluster in another process. */
 @Timeout(300)
 class ClientIT {
 

@@ -15,11 +15,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The demo in a JVM as common container images have it: a runtime without a compiler, and little direct memory. */
+/** Runs the demo in a JVM like those of common container images, which have no compiler and little direct memory. */
 @Timeout(300)
 class ContainerIT {
 
-    /** Of the loopback interface as well, so that whoever follows the foreign properties stays on this machine. */
+    /**
+     * Also a loopback address, so that traffic stays on this machine even if a node wrongly applies the foreign JGroups
+     * properties.
+     */
     private static final String FOREIGN_HOST = "127.0.0.9";
 
     private static final int LARGE_BYTES = 6_000_000;
@@ -57,7 +60,10 @@ class ContainerIT {
         }
     }
 
-    /** CI names the other JDKs that are installed. Those that can deny {@code sun.misc.Unsafe} do. */
+    /**
+     * CI passes the other installed JDKs in a system property. The test disables {@code sun.misc.Unsafe} on each JDK
+     * that supports doing so.
+     */
     @Test
     @EnabledIfSystemProperty(named = "other.jdk.homes", matches = ".+")
     void theDemoRunsOnOtherJdksAndWithoutUnsafe() throws Exception {
@@ -79,7 +85,7 @@ class ContainerIT {
                 assertThat(RespConnection.once(redis, "SET", "key", "value")).isEqualTo("OK");
                 assertThat(RespConnection.once(redis + 1, "GET", "key")).isEqualTo("value");
                 assertThat(demo.err()).contains(denies ? "keeps its values on the heap" : "values off heap");
-                // On this JDK: both have to derive the same key from the secret.
+                // The client runs on the test's JDK, which checks that both JDKs derive the same key from the secret.
                 try (JarProcess client = JarProcess.client(
                         directory, "", secret, "--seeds=127.0.0.1:" + port, "--timeout=30s", "upgrade", "hold")) {
                     assertThat(client.awaitExit()).as(client.err()).isZero();
@@ -89,7 +95,10 @@ class ContainerIT {
         }
     }
 
-    /** The properties are meant for another user of JGroups in the same JVM, at whose port no node answers. */
+    /**
+     * Returns JVM options that include JGroups properties intended for another library in the same JVM. No node listens
+     * on the port that these properties name.
+     */
     private static List<String> options(int foreignPort) {
         return List.of(
                 "-XX:MaxDirectMemorySize=10m",

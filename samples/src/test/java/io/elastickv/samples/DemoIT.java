@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The demo as its user runs it: the jar, a process, signals. */
+/** Runs the demo jar as a user would: in a separate process that is stopped with signals. */
 @Timeout(300)
 class DemoIT {
 
@@ -76,7 +76,8 @@ class DemoIT {
 
             demos.get(2).kill();
 
-            // A command under way towards the killed leader may fail; each is bounded, and they soon go through again.
+            // A command in flight to the killed leader may fail. Each command has a timeout, and commands soon succeed
+            // again.
             await().atMost(Duration.ofSeconds(30))
                     .ignoreExceptions()
                     .until(() ->

@@ -103,7 +103,7 @@ class DemoOptionsTest {
 
     @Test
     void noPasswordUnlessGiven() {
-        // The build does not set the variable that is its default.
+        // The default comes from an environment variable that the build does not set.
         assertThat(options().password()).isEqualTo(System.getenv("ELASTICKV_PASSWORD"));
         assertThat(options("--password", "secret").password()).isEqualTo("secret");
     }

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Ports that nobody has just now, below those that the system gives to clients; each test process of one build (system
- * property {@code test.fork}) chooses from a range of its own.
+ * Finds currently unused ports below the ephemeral range. Each test process of a build uses a separate range, which the
+ * system property {@code test.fork} selects.
  */
 final class FreePorts {
 
@@ -21,7 +21,7 @@ final class FreePorts {
 
     private FreePorts() {}
 
-    /** The first of {@code count} free ports in a row. */
+    /** Returns the first of {@code count} consecutive free ports. */
     static int row(int count) throws IOException {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             int first = ThreadLocalRandom.current().nextInt(FIRST, LAST);

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The heat map in a terminal. */
+/** Tests the heat map for terminals. */
 final class HeatTest {
 
     private static ShardInfo shard(int id, int first, int last) {

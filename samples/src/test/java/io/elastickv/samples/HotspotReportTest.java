@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
-/** The report is one page that needs nothing else, with all that it was told. */
+/** Tests that the report is a self-contained page that includes all recorded data. */
 final class HotspotReportTest {
 
     private static final Instant START = Instant.ofEpochMilli(1_700_000_000_000L);

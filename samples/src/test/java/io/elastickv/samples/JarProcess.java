@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** An executable jar running as a process of its own, as its user starts it. Closing it kills it. */
+/** Runs an executable jar in a separate process, as a user would. Closing this object kills the process. */
 final class JarProcess implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -28,19 +28,19 @@ final class JarProcess implements AutoCloseable {
         this.err = err;
     }
 
-    /** Starts the demo; its temporary files go to {@code directory}, and so does its output. */
+    /** Starts the demo, with its temporary files and its output in {@code directory}. */
     static JarProcess demo(Path directory, String... arguments) throws IOException {
         return demoOn(Path.of(System.getProperty("java.home")), List.of(), directory, arguments);
     }
 
-    /** Starts the demo on a Java runtime of one's choice. */
+    /** Starts the demo on the given Java runtime. */
     static JarProcess demoOn(Path javaHome, List<String> jvmOptions, Path directory, String... arguments)
             throws IOException {
         Path input = Files.createTempFile(directory, "no", ".input");
         return start(javaHome, jvmOptions, "demo.jar", directory, input, arguments);
     }
 
-    /** Starts the client with a text as its standard input. */
+    /** Starts the client with the given text as its standard input. */
     static JarProcess client(Path directory, String input, String... arguments) throws IOException {
         Path file = Files.writeString(Files.createTempFile(directory, "client", ".input"), input);
         return start(Path.of(System.getProperty("java.home")), List.of(), "client.jar", directory, file, arguments);
@@ -66,7 +66,7 @@ final class JarProcess implements AutoCloseable {
         return new JarProcess(builder.start(), out, err);
     }
 
-    /** Waits for the line that says that it serves, and returns it. */
+    /** Waits until the process prints its ready line, and returns that line. */
     String awaitReady() {
         await().atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(50))
@@ -75,7 +75,7 @@ final class JarProcess implements AutoCloseable {
         return out().strip();
     }
 
-    /** Waits for the end and returns the exit code. */
+    /** Waits until the process exits and returns the exit code. */
     int awaitExit() throws InterruptedException {
         assertThat(process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
                 .as("ended within %s; standard error is: %s", PATIENCE, err())
@@ -83,7 +83,7 @@ final class JarProcess implements AutoCloseable {
         return process.exitValue();
     }
 
-    /** Asks it to end, as a service manager or Ctrl-C does, and returns how long that took. */
+    /** Asks the process to exit, as a service manager or Ctrl-C would, and returns how long the shutdown took. */
     Duration terminate() throws InterruptedException {
         long startNanos = System.nanoTime();
         process.destroy();
@@ -91,7 +91,7 @@ final class JarProcess implements AutoCloseable {
         return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 
-    /** Ends it as {@code kill -9} does, and waits until it is gone. */
+    /** Kills the process like {@code kill -9} and waits until it has exited. */
     void kill() throws InterruptedException {
         process.destroyForcibly();
         awaitExit();

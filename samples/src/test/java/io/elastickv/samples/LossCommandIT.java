@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two of three nodes are lost, and their owner gets the cluster back with the client. */
+/** Tests that an operator can recover a cluster with the client after two of three nodes are lost. */
 class LossCommandIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a script asks between the restarts of a deployment. */
+/** Tests the readiness checks that a script runs between the steps of a rolling restart. */
 class ReadyCommandIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -10,7 +10,7 @@ import java.io.Writer;
 import java.net.InetAddress;
 import java.net.Socket;
 
-/** Just enough of a Redis client for one-line texts. */
+/** A minimal Redis client that supports only single-line text values. */
 final class RespConnection implements AutoCloseable {
 
     private static final int TIMEOUT_MILLIS = 20_000;
@@ -26,14 +26,17 @@ final class RespConnection implements AutoCloseable {
         out = new OutputStreamWriter(socket.getOutputStream(), UTF_8);
     }
 
-    /** Sends one command on a connection of its own and returns the reply. */
+    /** Sends one command on a new connection and returns the reply. */
     static String once(int port, String... words) throws IOException {
         try (RespConnection connection = new RespConnection(port)) {
             return connection.call(words);
         }
     }
 
-    /** Sends a command; returns the text of the reply, an error with its minus, {@code null} as "(nil)". */
+    /**
+     * Sends a command and returns the reply as text. An error keeps its leading minus sign, and a null reply becomes
+     * "(nil)".
+     */
     String call(String... words) throws IOException {
         StringBuilder request = new StringBuilder("*" + words.length + "\r\n");
         for (String word : words) {

@@ -8,7 +8,7 @@ import io.elastickv.api.KeySlot;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Which keys a storm is on, and how it counts. */
+/** Tests how the load generator chooses keys and records latencies. */
 final class StormTest {
 
     @Test

@@ -31,7 +31,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/** Nodes {@code n1}, {@code n2}... that share one store in memory and lead equal parts of the slots. */
+/**
+ * A fake cluster whose nodes {@code n1}, {@code n2} and so on share one in-memory store and lead equal shares of the
+ * slots.
+ */
 public final class FakeCluster implements AutoCloseable {
 
     private final FakeData data;
@@ -46,7 +49,10 @@ public final class FakeCluster implements AutoCloseable {
     private volatile Supplier<? extends RuntimeException> failure = () -> null;
     private volatile String address = "127.0.0.1:7800";
 
-    /** A cluster of {@code nodeCount} nodes and {@code shardCount} shards with a replica on every node. */
+    /**
+     * Creates a cluster of {@code nodeCount} nodes and {@code shardCount} shards. Every shard has a replica on every
+     * node.
+     */
     public FakeCluster(int nodeCount, int shardCount, InstantSource clock) {
         data = new FakeData(clock);
         List<String> names = new ArrayList<>();
@@ -67,7 +73,7 @@ public final class FakeCluster implements AutoCloseable {
         }
     }
 
-    /** One node, one shard, the system's clock. */
+    /** Returns a cluster with one node, one shard and the system clock. */
     public static FakeCluster single() {
         return new FakeCluster(1, 1, InstantSource.system());
     }
@@ -78,38 +84,41 @@ public final class FakeCluster implements AutoCloseable {
         return thread;
     }
 
-    /** The node with this index, from 0. */
+    /** Returns the node with the given zero-based index. */
     public ElastickvNode node(int index) {
         return nodes.get(index);
     }
 
-    /** Replaces what is known of the shards. */
+    /** Replaces the shard information that the nodes report. */
     public synchronized void shards(List<ShardInfo> value) {
         shards.clear();
         shards.addAll(value);
     }
 
-    /** What is known of the shards. */
+    /** Returns the shard information that the nodes report. */
     public synchronized List<ShardInfo> shards() {
         return List.copyOf(shards);
     }
 
-    /** At which address the cluster knows each node. */
+    /** Sets the cluster address that is reported for every node. */
     public void address(String value) {
         address = value;
     }
 
-    /** Operations take up to this long, each another time. */
+    /** Delays each operation by a random time up to the given limit. */
     public void maxDelayMicros(long value) {
         maxDelayMicros = value;
     }
 
-    /** Is asked by each operation, before it has an effect, how it fails; null if it does not. */
+    /**
+     * Sets a supplier that is called before each operation takes effect. The supplier returns the exception with which
+     * the operation fails, or null to let the operation run.
+     */
     public void failure(Supplier<? extends RuntimeException> value) {
         failure = value;
     }
 
-    /** The number of operations so far. */
+    /** Returns the number of operations so far. */
     public long operations() {
         return operations.get();
     }

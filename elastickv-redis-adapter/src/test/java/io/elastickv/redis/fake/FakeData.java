@@ -29,17 +29,20 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** A store in memory with the semantics that the API promises; each method is one atomic step. */
+/** An in-memory store with the semantics that the API specifies. Each method is atomic. */
 final class FakeData {
 
     private record Entry(Bytes value, long version, long expiresAtMillis) {}
 
-    /** Before all times; later than all of them where expiries are compared. */
+    /**
+     * Marks a key without an expiry. The value is lower than any time, but comparisons of expiries treat it as the
+     * latest time.
+     */
     private static final long NEVER = Long.MIN_VALUE;
 
     private final InstantSource clock;
     private final Map<Bytes, Entry> entries = new HashMap<>();
-    /** Keys by slot; a scan goes slot by slot. */
+    /** The keys of each slot, because a scan proceeds slot by slot. */
     private final TreeMap<Integer, NavigableSet<Bytes>> slots = new TreeMap<>();
 
     private final Random random = new Random(1);
@@ -261,7 +264,7 @@ final class FakeData {
         return new BatchResult(true, results);
     }
 
-    /** The cursor is the slot to go on with; a slot is never divided. */
+    /** Returns a page of keys. The cursor is the next slot to scan, and a page always contains whole slots. */
     synchronized ScanPage scan(ScanCursor cursor, int limit) {
         if (limit < 1 || limit > 10_000) {
             throw new InvalidRequestException(Reason.INVALID_ARGUMENT, "limit = " + limit);

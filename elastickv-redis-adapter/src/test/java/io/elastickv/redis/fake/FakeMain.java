@@ -3,7 +3,10 @@ package io.elastickv.redis.fake;
 import io.elastickv.redis.RedisAdapter;
 import java.time.InstantSource;
 
-/** Serves a store in memory on the ports given, to try clients by hand: first argument {@code -} or a password. */
+/**
+ * Serves an in-memory store for manual tests with Redis clients. The first argument is a password, or {@code -} for
+ * none. The other arguments are ports.
+ */
 public final class FakeMain {
 
     private FakeMain() {}

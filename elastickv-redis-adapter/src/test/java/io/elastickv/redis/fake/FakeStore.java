@@ -29,7 +29,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** The store's futures over {@link FakeData}: operations run in no particular order, as the cluster says. */
+/**
+ * An asynchronous store backed by {@link FakeData}. Operations run in no particular order, with the delays and failures
+ * configured in the fake cluster.
+ */
 final class FakeStore implements AsyncKeyValueStore {
 
     private final FakeCluster cluster;

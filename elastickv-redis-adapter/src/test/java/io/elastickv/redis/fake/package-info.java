@@ -1,2 +1,2 @@
-/** A store in memory behind the API, for tests of the adapter. */
+/** An in-memory implementation of the API for testing the adapter. */
 package io.elastickv.redis.fake;

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The sums are those that a Redis server gave. */
+/** The expected sums were recorded from a real Redis server. */
 class LongDoubleTest {
 
     private static LongDouble parse(String text) {

@@ -17,7 +17,10 @@ class RetryTest {
 
     private static final Bytes KEY = Bytes.utf8("k");
 
-    /** A shard that was away for long: everybody has given up when the first call ends. */
+    /**
+     * Simulates a long shard outage, after which all queued operations have timed out by the time the first operation
+     * completes.
+     */
     @Test
     void anyNumberMayHaveWaitedForTooLong() throws Exception {
         try (FakeCluster cluster = FakeCluster.single()) {
@@ -52,7 +55,8 @@ class RetryTest {
                 });
             }
             assertThat(attempts).hasSize(1);
-            attempts.get(0).complete(Optional.empty()); // it goes on: its turn has not ended
+            // The operation retries without giving up its place in the queue.
+            attempts.get(0).complete(Optional.empty());
             assertThat(attempts).hasSize(2);
             attempts.get(1).completeExceptionally(new IllegalStateException());
             assertThat(attempts).hasSize(3);

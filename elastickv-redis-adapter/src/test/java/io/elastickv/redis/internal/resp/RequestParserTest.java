@@ -17,7 +17,7 @@ class RequestParserTest {
 
     private static final RequestParser.Limits LIMITS = new RequestParser.Limits(1 << 20, 1024, 4 << 20);
 
-    /** Requests of every form, and the arguments that they carry, joined with commas. */
+    /** Requests in every supported form, each with its expected arguments joined by commas. */
     private static final List<String[]> REQUESTS = List.of(
             new String[] {"*1\r\n$4\r\nPING\r\n", "PING"},
             new String[] {"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$0\r\n\r\n", "SET,a,"},
@@ -124,7 +124,8 @@ class RequestParserTest {
     void announcedSizesAllocateNothing() throws ProtocolException {
         RequestParser parser = new RequestParser(new RequestParser.Limits(16 << 20, 1 << 20, 64 << 20));
         ByteBuf in = Unpooled.copiedBuffer("*1048576\r\n$16777216\r\n", ISO_8859_1);
-        // Would take 16 MB for the array and 16 MB for the string, for each of many connections.
+        // Allocating the declared sizes would take 16 MB for the array and 16 MB for the string on each of many
+        // connections.
         List<RequestParser> parsers = new ArrayList<>();
         for (int i = 0; i < 2000; i++) {
             RequestParser each =

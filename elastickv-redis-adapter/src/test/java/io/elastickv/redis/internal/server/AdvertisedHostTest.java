@@ -33,7 +33,9 @@ class AdvertisedHostTest {
         assertThat(choose(null, 127, 0, 0, 1)).isEqualTo("127.0.0.1");
     }
 
-    /** Clients take the host as it is, and look for one whose name begins with a bracket. */
+    /**
+     * Clients use the advertised host verbatim, so they would try to resolve a host name that starts with a bracket.
+     */
     @Test
     void anIpv6AddressHasNoBrackets() throws Exception {
         cluster.address("[fd00::5]:7801");

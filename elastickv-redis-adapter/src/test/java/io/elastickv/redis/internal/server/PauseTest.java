@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class PauseTest {
 
-    /** As that of whoever prolongs a pause again and again, each time for as long as he waits. */
+    /** This race occurs when a client keeps renewing a pause at intervals equal to the pause's length. */
     @Test
     void aPauseThatBeginsAsAnotherOneEndsGoesOn() throws Exception {
         AtomicReference<Thread> timer = new AtomicReference<>();
@@ -24,7 +24,8 @@ class PauseTest {
             Pause pause = new Pause(timers);
             synchronized (pause) {
                 pause.begin(1, true);
-                Awaitility.await().until(() -> timer.get().getState() == Thread.State.BLOCKED); // about to end it
+                // The timer is about to end the pause.
+                Awaitility.await().until(() -> timer.get().getState() == Thread.State.BLOCKED);
                 pause.begin(60_000, true);
             }
             timers.submit(() -> {}).get();

@@ -71,7 +71,7 @@ class TopologyTest {
                 .containsExactly("n3");
     }
 
-    /** Redis lists only a master's own replicas, and some clients refuse an answer in which a master is one. */
+    /** Redis lists only a master's own replicas, and some clients reject a reply that lists a master as a replica. */
     @Test
     void mastersAreReplicasOnlyUnderAnotherId() {
         for (int i = 0; i < 3; i++) {

@@ -10,7 +10,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The jar has fewer libraries than the class path of the tests. */
+/** Tests the packaged jar, which contains fewer libraries than the test class path. */
 class JarIT {
     @Test
     void theJarStartsAndLogs(@TempDir Path directory) throws Exception {

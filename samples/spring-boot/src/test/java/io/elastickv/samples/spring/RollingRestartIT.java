@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Three instances are restarted one after the other under load, by what their probes say. */
+/** Restarts three instances one at a time under load, using their health probes to decide when to continue. */
 @Timeout(300)
 @Tag("extended")
 class RollingRestartIT {
@@ -50,8 +50,8 @@ class RollingRestartIT {
     private final List<String> failures = new CopyOnWriteArrayList<>();
 
     /**
-     * The instances that get requests. As a load balancer does, the lock lets requests end before their instance is
-     * taken out.
+     * The instances that receive requests. As in a load balancer, the {@code routing} lock lets in-flight requests
+     * finish before an instance is removed.
      */
     private final List<Integer> routed = new CopyOnWriteArrayList<>();
 
