@@ -6,7 +6,7 @@
             <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} - %msg%n</pattern>
         </encoder>
     </appender>
-    <!-- The client asks for WARN; -Delastickv.log=DEBUG shows more of either. -->
+    <!-- The demo logs at INFO and the client at WARN. For more detail, run either with -Delastickv.log=DEBUG. -->
     <logger name="io.elastickv" level="${elastickv.log:-INFO}"/>
     <root level="WARN">
         <appender-ref ref="STDERR"/>

@@ -14,13 +14,13 @@ class BenchmarkMainTest {
     @CsvSource({
         "--seconds 0,--seconds 0: must be within 1-3600",
         "--outstanding 0,--outstanding 0: must be within",
-        "--ops frob,'frob' is none of the choices",
+        "--ops frob,'frob' is not a valid choice",
         "--fill -1,--fill -1: must be within",
         "--rejoin -1,--rejoin -1: must be within",
         "--load 0,--load 0: must be within",
         "--fill 1 --restart 1,choose one of them",
         "--frob,Unknown option",
-        "elastic hot-shard --spread-load never,'never' is none of the choices",
+        "elastic hot-shard --spread-load never,'never' is not a valid choice",
         "elastic hot-shard --rate 0,--rate 0.0: must be positive",
         "elastic hot-shard --warm -1,--warm -1: must not be negative",
     })

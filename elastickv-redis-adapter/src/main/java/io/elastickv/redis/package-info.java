@@ -1,29 +1,33 @@
 /**
- * Serves an Elastickv store to Redis clients: {@link io.elastickv.redis.RedisAdapter}. It stands on the public API
- * only.
+ * Serves an Elastickv store to Redis clients. Start with {@link io.elastickv.redis.RedisAdapter}. The adapter depends
+ * only on Elastickv's public API.
  *
- * <p>Replies and errors are those of Redis 7.0 in cluster mode, byte for byte, with these differences:
+ * <p>Replies and errors match Redis 7.0 in cluster mode byte for byte, with the following differences:
  *
  * <ul>
- *   <li>Values are strings. Commands of other types, scripts and subscriptions are unknown commands.
- *   <li>{@code MGET DEL UNLINK EXISTS TOUCH} work across slots, each key by itself. {@code MSET MSETNX RENAME RENAMENX
- *       COPY} promise to be atomic and so want keys of one slot ({@code CROSSSLOT}); so do transactions, of all their
- *       keys and those watched. What needs more than its keys, such as {@code SCAN}, is refused in them.
- *   <li>No {@code MOVED}: any node takes any command. {@code DBSIZE KEYS SCAN RANDOMKEY FLUSHALL} and {@code CLUSTER
- *       COUNTKEYSINSLOT} mean the whole cluster on every node, so a client that adds up the nodes counts keys several
- *       times.
- *   <li>Keys have 1 byte to 64 KiB (the empty key is an error), values up to 16 MiB, requests up to 64 MiB.
- *   <li>{@code CLUSTERDOWN} and {@code TRYAGAIN} mean that the command had no effect; {@code ERR outcome unknown} that
- *       it may or may not have.
- *   <li>{@code WAIT} does not wait: an acknowledged write is on a majority already, and the reply is how many replicas
- *       beside the leader that is.
- *   <li>{@code OBJECT ENCODING} and {@code REFCOUNT} tell what Redis would say of the value just set; {@code IDLETIME}
- *       is 0.
+ *   <li>All values are strings. Commands for other data types and for publish/subscribe are unknown commands. Commands
+ *       that load or run a script return an error.
+ *   <li>{@code MGET}, {@code DEL}, {@code UNLINK}, {@code EXISTS} and {@code TOUCH} accept keys in different slots and
+ *       treat each key independently. {@code MSET}, {@code MSETNX}, {@code RENAME}, {@code RENAMENX} and {@code COPY}
+ *       are atomic, so they fail with {@code CROSSSLOT} unless their keys share a slot.
+ *   <li>All keys of a transaction, including the watched keys, must share a slot. A command that accesses more than its
+ *       own keys, such as {@code SCAN}, is rejected in a transaction.
+ *   <li>Every node accepts every command, so clients never receive {@code MOVED}. On every node, {@code DBSIZE},
+ *       {@code KEYS}, {@code SCAN}, {@code RANDOMKEY}, {@code FLUSHALL} and {@code CLUSTER COUNTKEYSINSLOT} cover the
+ *       whole cluster. A client that adds up the results of all nodes therefore counts each key several times.
+ *   <li>A key is between 1 byte and 64 KiB long, so the empty key is an error. A value is limited to 16 MiB, and a
+ *       request to 64 MiB.
+ *   <li>The errors {@code CLUSTERDOWN} and {@code TRYAGAIN} mean that the command had no effect. The error {@code ERR
+ *       outcome unknown} means that the command may or may not have taken effect.
+ *   <li>{@code WAIT} returns immediately, because an acknowledged write is already on a majority of its replicas. The
+ *       reply is the size of that majority without the leader.
+ *   <li>{@code OBJECT ENCODING} and {@code OBJECT REFCOUNT} return the result that Redis would give if the value had
+ *       just been set. {@code OBJECT IDLETIME} returns 0.
  *   <li>{@code CLIENT SETINFO}, {@code CLIENT NO-TOUCH}, {@code CLUSTER MYSHARDID} and the fields {@code lib-name} and
- *       {@code lib-ver} of {@code CLIENT LIST} are those of 7.2, because clients send or read them.
- *   <li>Commands of one connection keep their order on each key; those on different keys may take effect in any order
- *       before their replies. Neighbouring {@code GET}, {@code INCR}, {@code DECR} or plain {@code SET} of one key may
- *       be carried out as one step.
+ *       {@code lib-ver} of {@code CLIENT LIST} are taken from Redis 7.2, because clients use them.
+ *   <li>Pipelined commands of one connection take effect in order for each key. Commands on different keys may take
+ *       effect in any order before their replies are sent. Adjacent {@code GET}, {@code INCR}, {@code DECR} or plain
+ *       {@code SET} commands on the same key may be executed as one operation.
  * </ul>
  */
 @NullMarked
