@@ -531,6 +531,16 @@
                     <groupId>com.github.siom79.japicmp</groupId>
                     <artifactId>japicmp-maven-plugin</artifactId>
                     <version>0.27.0</version>
+                    <configuration>
+                        <parameter>
+                            <excludes>
+                                <exclude>io.elastickv.*.internal</exclude>
+                            </excludes>
+                            <onlyModified>true</onlyModified>
+                            <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                            <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+                        </parameter>
+                    </configuration>
                 </plugin>
                 <plugin>
                     <groupId>org.codehaus.mojo</groupId>
@@ -771,12 +781,12 @@
                 </plugins>
             </build>
         </profile>
-        <!-- In the modules that have the public classes of the released version: see docs/releasing.md. -->
+        <!-- One profile per release, active in the modules that the release contained. See docs/releasing.md. -->
         <profile>
-            <id>compatibility</id>
+            <id>compatibility-4d3ea7a</id>
             <activation>
                 <file>
-                    <exists>src/test/released/api.jar</exists>
+                    <exists>src/test/released/api-4d3ea7a.jar</exists>
                 </file>
             </activation>
             <build>
@@ -784,27 +794,52 @@
                     <plugin>
                         <groupId>com.github.siom79.japicmp</groupId>
                         <artifactId>japicmp-maven-plugin</artifactId>
-                        <configuration>
-                            <oldVersion>
-                                <file>
-                                    <path>${project.basedir}/src/test/released/api.jar</path>
-                                </file>
-                            </oldVersion>
-                            <parameter>
-                                <excludes>
-                                    <exclude>io.elastickv.*.internal</exclude>
-                                </excludes>
-                                <onlyModified>true</onlyModified>
-                                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
-                                <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
-                            </parameter>
-                        </configuration>
                         <executions>
                             <execution>
+                                <id>4d3ea7a</id>
                                 <phase>verify</phase>
                                 <goals>
                                     <goal>cmp</goal>
                                 </goals>
+                                <configuration>
+                                    <oldVersion>
+                                        <file>
+                                            <path>${project.basedir}/src/test/released/api-4d3ea7a.jar</path>
+                                        </file>
+                                    </oldVersion>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
+            <id>compatibility-385b628a</id>
+            <activation>
+                <file>
+                    <exists>src/test/released/api-385b628a.jar</exists>
+                </file>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>com.github.siom79.japicmp</groupId>
+                        <artifactId>japicmp-maven-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>385b628a</id>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>cmp</goal>
+                                </goals>
+                                <configuration>
+                                    <oldVersion>
+                                        <file>
+                                            <path>${project.basedir}/src/test/released/api-385b628a.jar</path>
+                                        </file>
+                                    </oldVersion>
+                                </configuration>
                             </execution>
                         </executions>
                     </plugin>

@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +51,7 @@ public final class ProcessNode {
     private final Map<String, String> settings;
     private final @Nullable ProcessCrashes crashes;
     private @Nullable RegisterLoad load;
+    private volatile @Nullable ServicesLoad services;
 
     private ProcessNode(ElastickvNode node, Map<String, String> settings, @Nullable ProcessCrashes crashes) {
         this.node = node;
@@ -224,11 +226,27 @@ public final class ProcessNode {
             node.admin().resumeUpgrade(Duration.ofSeconds(20));
             return "resumed";
         }
+        if (question[0].equals("services")) {
+            return services(question[1].equals("start"));
+        }
         if (question[0].equals("burst")) {
             return ValueBurst.run(
                     node.store(), question[1], Integer.parseInt(question[2]), Integer.parseInt(question[3]));
         }
         return crashes == null ? "failed: started without crashes" : crashes.answer(node, question);
+    }
+
+    /** Starts a {@link ServicesLoad}, or stops the load and returns its number of iterations. */
+    private String services(boolean start) {
+        try {
+            if (start) {
+                services = ServicesLoad.start(node);
+                return "started";
+            }
+            return Long.toString(Objects.requireNonNull(services).stopAndCheck());
+        } catch (RuntimeException | AssertionError e) {
+            return "failed: " + e.toString().replace('\n', ' ');
+        }
     }
 
     /** By name, as the method may be one of a later version. */

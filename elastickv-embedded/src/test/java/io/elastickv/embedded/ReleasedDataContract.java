@@ -1,0 +1,230 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Automation;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.ImportMode;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.transport.LinkFilter;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.Reader;
+import java.io.Writer;
+import java.lang.reflect.Constructor;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.stream.IntStream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Checks that data written by the second release, commit 385b628a, opens completely in this version. A subclass writes
+ * and checks the data of one module.
+ *
+ * <p>The data is in the resource {@code 385b628a.zip} in the subclass's package: the directories of a stopped cluster,
+ * the directories of a killed cluster, and a backup. {@link #main} generates these files when it runs with the
+ * libraries of that commit, so the code that writes may use only the API of that commit. See {@code docs/releasing.md}.
+ */
+@Timeout(240)
+public abstract class ReleasedDataContract {
+    protected static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    /** The places from which released data is read. */
+    protected enum Source {
+        STOPPED,
+        KILLED,
+        BACKUP
+    }
+
+    private static final String WRITTEN_AT = "writtenAtMillis";
+
+    private final int subnet;
+    private final int size;
+    private final List<ElastickvNode> nodes = new ArrayList<>();
+    private long clockOffsetMillis;
+
+    @TempDir
+    private Path directory;
+
+    /**
+     * Creates the tests for one data set.
+     *
+     * @param subnet the nodes listen on {@code 127.42.subnet.*}; the addresses are part of the data
+     * @param size the number of nodes
+     */
+    protected ReleasedDataContract(int subnet, int size) {
+        this.subnet = subnet;
+        this.size = size;
+    }
+
+    /** Writes the data, and records in {@code notes} the values that an application would store elsewhere. */
+    protected abstract void write(ElastickvNode node, Properties notes) throws Exception;
+
+    /** Starts operations that are still in progress when the backup is taken and when the cluster is killed. */
+    protected void startUnfinishedWork(ElastickvNode node, Properties notes) {}
+
+    /** Checks the data. This method runs again after a restart, so it must not change the data that it checks. */
+    protected abstract void check(ElastickvNode node, Properties notes, Source source) throws Exception;
+
+    /**
+     * Generates the data.
+     *
+     * @param args the name of the subclass, and an empty directory
+     */
+    public static void main(String[] args) throws Exception {
+        Constructor<?> constructor = Class.forName(args[0]).getDeclaredConstructor();
+        constructor.setAccessible(true);
+        ((ReleasedDataContract) constructor.newInstance()).generate(Path.of(args[1]));
+    }
+
+    private void generate(Path root) throws Exception {
+        Properties notes = startAndWrite(root.resolve("stopped"));
+        stop();
+        save(notes, root.resolve("stopped"));
+
+        notes = startAndWrite(root.resolve("killed"));
+        startUnfinishedWork(nodes.get(0), notes);
+        nodes.get(0).backups().exportTo(root.resolve("backup"), PATIENCE);
+        save(notes, root.resolve("killed"));
+        Runtime.getRuntime().halt(137);
+    }
+
+    private Properties startAndWrite(Path cluster) throws Exception {
+        start(cluster);
+        ElastickvNode node = nodes.get(0);
+        awaitCurrentVersion(node);
+        node.admin().setAutomation(Automation.OFF, PATIENCE);
+        // A node saves its copy of the catalog every few seconds.
+        for (int i = 1; i <= size; i++) {
+            await().atMost(PATIENCE).until(cluster.resolve("n" + i + "/catalog").toFile()::exists);
+        }
+        Properties notes = new Properties();
+        write(node, notes);
+        return notes;
+    }
+
+    private static void save(Properties notes, Path cluster) throws IOException {
+        notes.setProperty(WRITTEN_AT, Long.toString(System.currentTimeMillis()));
+        try (Writer out = Files.newBufferedWriter(cluster.resolve("notes.properties"))) {
+            notes.store(out, null);
+        }
+    }
+
+    @BeforeEach
+    final void unpack() throws IOException {
+        try (InputStream file = Objects.requireNonNull(getClass().getResourceAsStream("385b628a.zip"));
+                ZipInputStream zip = new ZipInputStream(file)) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path target = directory.resolve(entry.getName());
+                if (entry.isDirectory()) {
+                    Files.createDirectories(target);
+                } else {
+                    Files.createDirectories(target.getParent());
+                    Files.copy(zip, target);
+                }
+            }
+        }
+    }
+
+    @AfterEach
+    final void stop() {
+        nodes.forEach(ElastickvNode::close);
+        nodes.clear();
+    }
+
+    @Test
+    final void aStoppedClusterOpensAndOpensAgainAfterTheUpgrade() throws Exception {
+        openTwice("stopped", Source.STOPPED);
+    }
+
+    @Test
+    final void aKilledClusterOpensAndOpensAgainAfterTheUpgrade() throws Exception {
+        openTwice("killed", Source.KILLED);
+    }
+
+    @Test
+    final void aBackupIsRestoredIntoANewCluster() throws Exception {
+        Properties notes = travelTo("killed", Duration.ZERO);
+        start(directory.resolve("new"));
+        ElastickvNode node = nodes.get(0);
+        awaitCurrentVersion(node);
+        node.backups().importFrom(directory.resolve("backup"), ImportMode.INTO_EMPTY, PATIENCE);
+        check(node, notes, Source.BACKUP);
+    }
+
+    private void openTwice(String cluster, Source source) throws Exception {
+        Properties notes = travelTo(cluster, Duration.ZERO);
+        ElastickvNode first = open(cluster);
+        check(first, notes, source);
+        awaitCurrentVersion(first);
+        first.store().put(Bytes.utf8("after the upgrade"), Bytes.utf8("1"));
+        stop();
+
+        open(cluster);
+        ElastickvNode last = nodes.get(size - 1);
+        check(last, notes, source);
+        assertThat(last.store().get(Bytes.utf8("after the upgrade"))).isPresent();
+    }
+
+    /**
+     * Sets the nodes' clocks to {@code later} after the time at which the cluster was written, and returns the
+     * cluster's notes. Leases and watch history expire, so the outcome would otherwise depend on the date of the test
+     * run.
+     */
+    final Properties travelTo(String cluster, Duration later) throws IOException {
+        Properties notes = new Properties();
+        try (Reader in = Files.newBufferedReader(directory.resolve(cluster).resolve("notes.properties"))) {
+            notes.load(in);
+        }
+        clockOffsetMillis =
+                Long.parseLong(notes.getProperty(WRITTEN_AT)) + later.toMillis() - System.currentTimeMillis();
+        return notes;
+    }
+
+    /** Starts the cluster "stopped" or "killed", and returns its first node. */
+    final ElastickvNode open(String cluster) {
+        start(directory.resolve(cluster));
+        return nodes.get(0);
+    }
+
+    private void start(Path cluster) {
+        List<String> hosts = IntStream.rangeClosed(1, size)
+                .mapToObj(i -> "127.42." + subnet + "." + i)
+                .toList();
+        long offsetMillis = clockOffsetMillis;
+        for (int i = 1; i <= size; i++) {
+            nodes.add(Elastickv.builder()
+                    .name("n" + i)
+                    .address(hosts.get(i - 1), 7801)
+                    .seeds(hosts.stream().map(host -> host + ":7801").toList())
+                    .shards(2)
+                    .storage(StorageEngine.HEAP)
+                    .checkpoints(16 << 10, 1 << 20)
+                    .segmentBytes(1 << 20)
+                    .requestTimeout(PATIENCE)
+                    .faults(LinkFilter.OPEN, () -> System.currentTimeMillis() + offsetMillis)
+                    .dataDirectory(cluster.resolve("n" + i))
+                    .start());
+        }
+        nodes.forEach(node -> node.awaitReady(PATIENCE));
+    }
+
+    /** The constant is not inlined by the compiler, so the generator sees the version of the released library. */
+    private static void awaitCurrentVersion(ElastickvNode node) {
+        await().atMost(PATIENCE)
+                .until(() -> node.admin().upgradeStatus(PATIENCE).activeVersion() == ClusterVersion.CURRENT);
+    }
+}

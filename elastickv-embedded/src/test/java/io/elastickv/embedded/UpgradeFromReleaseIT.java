@@ -1,0 +1,165 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.UpgradeStatus;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Upgrades three processes from the second release to this version, one at a time and under load. The release is
+ * compiled from the repository's history.
+ */
+@Timeout(480)
+final class UpgradeFromReleaseIT {
+    private static final String RELEASE = "385b628a";
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    @TempDir
+    Path directory;
+
+    private final Map<String, String> settings = new HashMap<>(Map.of("shards", "2"));
+
+    @Test
+    void noCallFailsAndTheReleaseRefusesTheDirectoryAfterwards() throws Exception {
+        String release = buildRelease().toString();
+        settings.put("patch", release);
+        try (ProcessCluster cluster = new ProcessCluster(directory, "128m", settings)) {
+            ClusterAdmin admin = cluster.client().admin();
+            awaitActive(admin, ClusterVersion.SECOND);
+            settings.remove("patch");
+            upgradeUnderLoad(cluster);
+
+            Path versionFile = cluster.directoryOf(0).resolve("version");
+            await().atMost(PATIENCE)
+                    .until(() -> Files.readString(versionFile).contains("active=" + ClusterVersion.CURRENT));
+            cluster.kill(0);
+            settings.put("patch", release);
+            cluster.start(0);
+            assertThat(cluster.member(0).awaitExit()).isEqualTo(3);
+            assertThat(cluster.member(0).output())
+                    .contains(
+                            "has activated " + ClusterVersion.describe(ClusterVersion.CURRENT),
+                            "this library is 0.1 (cluster version 2)",
+                            "start the node with the later one");
+
+            // The refused start must not have damaged the directory.
+            settings.remove("patch");
+            cluster.restartEnded();
+            cluster.member(0).awaitServing();
+        }
+    }
+
+    /** The load runs on the client throughout, and on every member except while that member is being replaced. */
+    private static void upgradeUnderLoad(ProcessCluster cluster) throws IOException {
+        ClusterAdmin admin = cluster.client().admin();
+        long iterations = 0;
+        try (SteadyLoad registers = new SteadyLoad(cluster.client());
+                ServicesLoad services = ServicesLoad.start(cluster.client())) {
+            for (int i = 0; i < cluster.size(); i++) {
+                startServices(cluster.member(i));
+            }
+            for (int i = 0; i < cluster.size(); i++) {
+                String name = ProcessCluster.nameOf(i);
+                await().atMost(PATIENCE).untilAsserted(() -> {
+                    UpgradeStatus status = admin.upgradeStatus(PATIENCE);
+                    assertThat(status.activeVersion()).isEqualTo(ClusterVersion.SECOND);
+                    assertThat(status.nodeVersions()).containsEntry(name, ClusterVersion.SECOND);
+                });
+                iterations += stopServices(cluster.member(i));
+                await().atMost(PATIENCE)
+                        .until(() -> cluster.client()
+                                .cluster()
+                                .readiness(name, Duration.ofMillis(300))
+                                .mayStop());
+                cluster.member(i).stop();
+                cluster.restartEnded();
+                cluster.member(i).awaitServing();
+                startServices(cluster.member(i));
+                registers.awaitProgress();
+                services.awaitProgress();
+            }
+            awaitActive(admin, ClusterVersion.CURRENT);
+            for (int i = 0; i < cluster.size(); i++) {
+                iterations += stopServices(cluster.member(i));
+            }
+            iterations += services.stopAndCheck();
+            registers.stopAndCheck("upgrade from " + RELEASE);
+        }
+        assertThat(ServicesLoad.totals(cluster.client())).containsOnly(iterations);
+        System.out.println(iterations + " iterations of map, watch, lock and transaction calls, none failed");
+    }
+
+    private static void startServices(ProcessMember member) {
+        assertThat(member.ask("services start").join()).isEqualTo("started");
+    }
+
+    private static long stopServices(ProcessMember member) {
+        String answer = member.ask("services stop").join();
+        assertThat(answer).containsOnlyDigits();
+        return Long.parseLong(answer);
+    }
+
+    private static void awaitActive(ClusterAdmin admin, int version) {
+        await().atMost(PATIENCE).until(() -> admin.upgradeStatus(PATIENCE).activeVersion() == version);
+    }
+
+    /** Returns a directory with all classes of the release's API and node. */
+    private Path buildRelease() throws IOException, InterruptedException {
+        assumeTrue(
+                git("cat-file", "-e", RELEASE + "^{commit}"),
+                "This test compiles commit " + RELEASE + ", which this copy of the repository does not contain. Run it"
+                        + " in a full clone, or run git fetch --unshallow first.");
+        Path archive = directory.resolve("release.zip");
+        assertThat(git(
+                        "archive",
+                        "-o",
+                        archive.toString(),
+                        RELEASE,
+                        "elastickv-api/src/main",
+                        "elastickv-embedded/src/main"))
+                .as("git archive succeeded")
+                .isTrue();
+        List<Path> sources = new ArrayList<>();
+        try (FileSystem zip = FileSystems.newFileSystem(archive);
+                Stream<Path> entries = Files.walk(zip.getPath("/"))) {
+            for (Path entry :
+                    entries.filter(path -> path.toString().endsWith(".java")).toList()) {
+                Path source = directory.resolve("sources" + entry);
+                Files.createDirectories(source.getParent());
+                sources.add(Files.copy(entry, source));
+            }
+        }
+        return ProcessMember.compilePatch(sources, directory);
+    }
+
+    /** Runs git in the repository's root directory, and returns whether it succeeded. */
+    private static boolean git(String... arguments) throws InterruptedException {
+        List<String> command = new ArrayList<>(List.of("git", "-C", ".."));
+        command.addAll(List.of(arguments));
+        try {
+            Process git = new ProcessBuilder(command).redirectErrorStream(true).start();
+            git.getInputStream().transferTo(System.out);
+            return git.waitFor() == 0;
+        } catch (IOException e) {
+            System.out.println("Could not run git: " + e);
+            return false;
+        }
+    }
+}
