@@ -26,17 +26,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Makes hot spots and shows how the cluster dissolves them: a Zipfian storm on the slots of one shard, then one with
- * much of its load on a single slot, each first while the cluster may do nothing about it. Prints a table and writes a
- * report to look at.
+ * Creates hot spots and shows how the cluster resolves them. The first load has a Zipf distribution over the slots of
+ * one shard. The second load concentrates a large share on a single slot. Each load runs first with automation off and
+ * then with automation on. The demo prints a table and writes an HTML report.
  */
 @Command(
         name = "hotspot",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description =
-                "Makes hot spots on five nodes in this process, or on a running cluster, and shows what is done about "
-                        + "them: a table, and a report as one page.")
+        description = "Creates hot spots on five nodes in this process, or on an existing cluster, and shows "
+                + "how the cluster resolves them. Prints a table and writes a single-page HTML report.")
 public final class HotSpotDemo implements Callable<Integer> {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -44,7 +43,10 @@ public final class HotSpotDemo implements Callable<Integer> {
     private static final int KEYS = 20_000;
     private static final int KEYS_OF_ONE_SLOT = 2_000;
     private static final double EXPONENT = 0.99;
-    /** The slot as such cannot be divided: alone on its node it makes that node as busy as the mean of five. */
+    /**
+     * The share of the second load that goes to one slot. A slot cannot be split, so this share equals the mean load of
+     * five nodes: a node that serves only this slot is exactly as busy as the others.
+     */
     private static final double PART_OF_ONE_SLOT = 0.2;
 
     private static final double EVEN = 1.3;
@@ -53,7 +55,8 @@ public final class HotSpotDemo implements Callable<Integer> {
             names = "--seeds",
             paramLabel = "HOST:PORT",
             split = ",",
-            description = "Members of a running cluster; without, five nodes are started in this process.")
+            description = "The addresses of members of an existing cluster. Without this option, five nodes are "
+                    + "started in this process.")
     private List<String> seeds = List.of();
 
     @Option(
@@ -67,35 +70,37 @@ public final class HotSpotDemo implements Callable<Integer> {
             names = "--storage",
             paramLabel = "off-heap|heap",
             defaultValue = "off-heap",
-            description = "Where those nodes keep values in memory. Default: ${DEFAULT-VALUE}")
+            description = "Where the nodes in this process keep values in memory. Default: ${DEFAULT-VALUE}")
     private StorageEngine storage = StorageEngine.OFF_HEAP;
 
     @Option(
             names = "--outstanding",
             paramLabel = "N",
             defaultValue = "64",
-            description = "How many operations are always under way. Default: ${DEFAULT-VALUE}")
+            description = "The number of operations in flight. Default: ${DEFAULT-VALUE}")
     private int outstanding = 64;
 
     @Option(
             names = "--reads",
             paramLabel = "PERCENT",
             defaultValue = "50",
-            description = "How many of a hundred operations read. Default: ${DEFAULT-VALUE}")
+            description = "The percentage of operations that are reads. Default: ${DEFAULT-VALUE}")
     private int reads = 50;
 
     @Option(
             names = "--for",
             paramLabel = "DURATION",
             defaultValue = "30s",
-            description = "How long each storm may be acted on. Default: ${DEFAULT-VALUE}")
+            description =
+                    "The maximum time that the cluster gets to resolve each hot spot. Default: " + "${DEFAULT-VALUE}")
     private Duration length = Duration.ofSeconds(30);
 
     @Option(
             names = "--measure",
             paramLabel = "DURATION",
             defaultValue = "8s",
-            description = "How long it is measured before and after. Default: ${DEFAULT-VALUE}")
+            description = "The duration of the measurements before and after the cluster reacts. Default: "
+                    + "${DEFAULT-VALUE}")
     private Duration measure = Duration.ofSeconds(8);
 
     @Option(
@@ -129,7 +134,10 @@ public final class HotSpotDemo implements Callable<Integer> {
                 });
     }
 
-    /** The log would bury what is printed. To be called before anything logs. */
+    /**
+     * Lowers the default log level, so that log lines do not bury the demo's output. Must be called before anything is
+     * logged.
+     */
     static void logOnlyWarnings() {
         if (System.getProperty("elastickv.log") == null) {
             System.setProperty("elastickv.log", "WARN");
@@ -151,8 +159,9 @@ public final class HotSpotDemo implements Callable<Integer> {
             }
         }
         try (LocalNodes nodes = new LocalNodes(port, 8, storage)) {
-            out.println("starting " + NODES + " nodes; as they share this machine's processors, they spread load "
-                    + "whenever it is uneven, not only when one is short of them");
+            out.println("starting " + NODES
+                    + " nodes; because they share this machine's processors, they are configured to spread any "
+                    + "uneven load, even if no node is saturated");
             nodes.spreadLoad(LoadSpreading.WHEN_UNEVEN);
             nodes.form(NODES);
             return run(nodes.any(), nodes.stores());
@@ -176,7 +185,7 @@ public final class HotSpotDemo implements Callable<Integer> {
         List<ShardInfo> shards = cluster.shards();
         ShardInfo first = shards.get(0);
         Automation before = cluster.automation();
-        // A cluster that is not only ours must not stay without automation when the demo is interrupted.
+        // Restore the automation setting even if the demo is interrupted, because the cluster may have other users.
         Thread restore = new Thread(() -> node.admin().setAutomation(before, TIMEOUT), "elastickv-hotspot-shutdown");
         Runtime.getRuntime().addShutdownHook(restore);
         long failed;
@@ -233,7 +242,7 @@ public final class HotSpotDemo implements Callable<Integer> {
         out.println("storm: " + name);
         recorder.mark("storm: " + name + ", nothing may be done about it");
         storm.outstanding(outstanding);
-        watch(recorder, storm, Duration.ofSeconds(4), false); // warm
+        watch(recorder, storm, Duration.ofSeconds(4), false); // Warm up.
         measured(recorder, name, "before", storm);
         node.admin().setAutomation(Automation.ALL, TIMEOUT);
         Instant allowed = Instant.now();
@@ -258,7 +267,8 @@ public final class HotSpotDemo implements Callable<Integer> {
     }
 
     /**
-     * What the cluster says of load that it leaves where it is, as a running one may that is not short of processors.
+     * Returns the planner's reason for leaving uneven load in place, or an empty string. For example, an existing
+     * cluster may not act because no node is short of CPU.
      */
     private static String whyNot(ClusterView cluster) {
         return cluster.plan(TIMEOUT).notDone().stream()
@@ -268,7 +278,10 @@ public final class HotSpotDemo implements Callable<Integer> {
                 .orElse("");
     }
 
-    /** Watches for so long, or until the nodes have been even for three seconds. */
+    /**
+     * Records samples for at most {@code most}. If {@code untilEven} is set, returns true as soon as the load has been
+     * even for three seconds.
+     */
     private boolean watch(Recorder recorder, Storm storm, Duration most, boolean untilEven)
             throws InterruptedException {
         int even = 0;

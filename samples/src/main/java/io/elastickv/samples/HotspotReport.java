@@ -15,16 +15,16 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * What happened to a cluster under load, as one static page that needs nothing else: a heat map of the slots over time,
- * the operations on a time line below it, the load of each node, throughput and latency. For one thread, but for
- * {@link #mark}.
+ * A self-contained HTML report on a cluster under load. The report shows a heat map of the slots over time, a timeline
+ * of the placement operations, the load of each node, and the throughput and latency. Only {@link #mark} is
+ * thread-safe.
  */
 final class HotspotReport {
 
     private static final String TEMPLATE = "hotspot-report.html";
     private static final String PLACE = "/*DATA*/null";
 
-    /** A row of the table at the top. */
+    /** A row of the summary table at the top of the report. */
     record Line(List<String> cells) {}
 
     private record Mark(Instant time, String text) {}
@@ -39,10 +39,10 @@ final class HotspotReport {
     private final List<String> headings;
 
     /**
-     * An empty report.
+     * Creates an empty report.
      *
-     * @param heat the heat map; may still grow
-     * @param headings of the table at the top
+     * @param heat the data of the heat map, to which the caller may continue to add rows
+     * @param headings the column headings of the summary table
      */
     HotspotReport(String title, HeatHistory heat, String... headings) {
         this.title = title;
@@ -50,7 +50,7 @@ final class HotspotReport {
         this.headings = List.of(headings);
     }
 
-    /** Adds a row to the table. */
+    /** Adds a row to the summary table. */
     void line(String... cells) {
         if (cells.length != headings.size()) {
             throw new IllegalArgumentException(cells.length + " cells for " + headings.size() + " columns");
@@ -58,28 +58,28 @@ final class HotspotReport {
         lines.add(new Line(List.of(cells)));
     }
 
-    /** A node's load at a moment, in terms of the mean of all. */
+    /** Records a node's load at the given time, as a multiple of the mean load of all nodes. */
     void node(Instant time, String node, double load) {
         nodes.computeIfAbsent(node, unseen -> new TreeMap<>()).put(time, load);
     }
 
-    /** What was done in the second before a moment. */
+    /** Records the throughput and latency of the second that ends at the given time. */
     void traffic(Instant time, double opsPerSecond, double p99Millis) {
         traffic.put(time, new double[] {opsPerSecond, p99Millis});
     }
 
-    /** Something that the one who runs the load did. Any thread. */
+    /** Adds an annotation that describes a step of the demo. May be called from any thread. */
     void mark(Instant time, String text) {
         marks.add(new Mark(time, text));
     }
 
-    /** The operations to show; replaces those shown before. */
+    /** Replaces the placement operations that the report shows. */
     void operations(List<OperationInfo> all) {
         operations.clear();
         operations.addAll(all);
     }
 
-    /** The page. */
+    /** Returns the report as an HTML page. */
     String html() {
         String template = template();
         int at = template.indexOf(PLACE);
@@ -180,7 +180,10 @@ final class HotspotReport {
         json.end();
     }
 
-    /** Writes JSON that may stand in a script of a page: no text in it can end the script. */
+    /**
+     * Writes JSON that is safe to embed in an HTML script element. Strings are escaped so that they cannot close the
+     * element.
+     */
     private static final class Json {
 
         private final StringBuilder text = new StringBuilder();
