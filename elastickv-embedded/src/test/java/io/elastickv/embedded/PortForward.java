@@ -10,17 +10,30 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * A published port, as a container has it: passes connections on to another port of the loopback interface, and keeps
  * what it has seen.
  */
 final class PortForward implements AutoCloseable {
+    private static final long UNLIMITED = Long.MAX_VALUE;
+
     private final ServerSocket published = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final ByteArrayOutputStream seen = new ByteArrayOutputStream();
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
+    private final AtomicLong carriedBytes = new AtomicLong();
+    private final long bytesPerSecond;
+
     PortForward(int target) throws IOException {
+        this(target, UNLIMITED);
+    }
+
+    /** Limits the bandwidth of each direction of each connection, and counts the bytes instead of keeping them. */
+    PortForward(int target, long bytesPerSecond) throws IOException {
+        this.bytesPerSecond = bytesPerSecond;
         inBackground(() -> {
             while (true) {
                 Socket outer = published.accept();
@@ -47,8 +60,17 @@ final class PortForward implements AutoCloseable {
             to.setTcpNoDelay(true);
             // No multiple of a record, so that records arrive in parts.
             byte[] buffer = new byte[5_001];
+            long idleAtNanos = System.nanoTime();
             for (int count; (count = from.getInputStream().read(buffer)) >= 0; ) {
-                seen.write(buffer, 0, count);
+                carriedBytes.addAndGet(count);
+                if (bytesPerSecond == UNLIMITED) {
+                    seen.write(buffer, 0, count);
+                } else {
+                    // A credit of 5 ms makes up for pauses that lasted longer than requested.
+                    idleAtNanos = Math.max(idleAtNanos, System.nanoTime() - 5_000_000)
+                            + count * 1_000_000_000L / bytesPerSecond;
+                    LockSupport.parkNanos(idleAtNanos - System.nanoTime());
+                }
                 to.getOutputStream().write(buffer, 0, count);
             }
             return null;
@@ -57,6 +79,10 @@ final class PortForward implements AutoCloseable {
 
     int port() {
         return published.getLocalPort();
+    }
+
+    long carriedBytes() {
+        return carriedBytes.get();
     }
 
     String seen() {

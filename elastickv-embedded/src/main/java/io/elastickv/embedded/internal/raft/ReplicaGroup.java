@@ -472,9 +472,16 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         applying.committed(effects.commitIndex());
         writes.add(effects, applying.commitIndex(), batch);
         List<Outbound> messages = effects.messages();
+        String refusedPeer = null;
         for (int i = 0; i < messages.size(); i++) {
             Outbound outbound = messages.get(i);
-            if (!outbound.afterDurable() || !writes.hold(outbound)) {
+            if (outbound.bulk()) {
+                if (!outbound.to().equals(refusedPeer)
+                        && !transport.sendBulk(outbound.to(), groupId, outbound.message())) {
+                    refusedPeer = outbound.to();
+                    core.bulkRefused(outbound);
+                }
+            } else if (!outbound.afterDurable() || !writes.hold(outbound)) {
                 transport.send(outbound.to(), groupId, outbound.message());
             }
         }

@@ -173,21 +173,35 @@ public final class ClusterChannel implements AutoCloseable {
      * @throws IllegalArgumentException if it is larger than the channel takes
      */
     public void sendGroup(String peer, int groupId, EncodedMessage message) {
+        enqueue(peer, groupId, message, false);
+    }
+
+    /**
+     * Like {@link #sendGroup}, but queues the message behind the large items to that peer even if the message is small.
+     *
+     * @return false if the message was dropped
+     */
+    public boolean sendGroupBulk(String peer, int groupId, EncodedMessage message) {
+        return enqueue(peer, groupId, message, true);
+    }
+
+    private boolean enqueue(String peer, int groupId, EncodedMessage message, boolean bulk) {
         Link link = links.named(peer);
         if (link == null || !link.isIdentified() || !link.isOpen()) {
             stats.messagesDropped.increment();
-            return;
+            return false;
         }
         if (message.size() > config.maxMessageBytes()) {
             throw new IllegalArgumentException("a message of group " + groupId + " has " + message.size()
                     + " bytes; the channel takes at most " + config.maxMessageBytes());
         }
-        if (link.outbox.addGroup(groupId, message)) {
+        if (link.outbox.addGroup(groupId, message, bulk)) {
             sends.later(link);
-        } else {
-            stats.messagesDropped.increment();
-            link.signal();
+            return true;
         }
+        stats.messagesDropped.increment();
+        link.signal();
+        return false;
     }
 
     /** Hands what this thread has added to the senders. Call it at the end of an iteration of a loop. */

@@ -94,9 +94,14 @@ final class Outbox {
     record Dropped(long lastFrame, List<Transfer> transfers, long bytes) {}
 
     boolean addGroup(int groupId, EncodedMessage m) {
+        return addGroup(groupId, m, false);
+    }
+
+    /** Adds a group message. With {@code bulk}, a small message also queues behind the large items. */
+    boolean addGroup(int groupId, EncodedMessage m, boolean bulk) {
         int size = m.size();
         int itemBytes = Frames.GROUP_HEADER_BYTES + size;
-        if (itemBytes > Frames.INLINE_ITEM_BYTES) {
+        if (bulk || itemBytes > Frames.INLINE_ITEM_BYTES) {
             return addLarge(itemBytes, null, false, out -> Frames.putGroup(out, groupId, m, size));
         }
         synchronized (this) {

@@ -11,10 +11,14 @@ import java.util.SplittableRandom;
  */
 final class Network {
 
+    private static final long BULK_NANOS_PER_BYTE = 10 * MICRO;
+    private static final long MAX_BULK_QUEUE_NANOS = 40_000 * MICRO;
+
     private final VirtualTime time;
     private final SplittableRandom random;
     private final boolean[][] cut;
     private final long usualDelayNanos;
+    private final long[][] bulkIdleAtNanos;
 
     double dropRate;
     double duplicateRate;
@@ -25,6 +29,7 @@ final class Network {
         this.time = time;
         this.random = random;
         this.cut = new boolean[ends][ends];
+        this.bulkIdleAtNanos = new long[ends][ends];
         this.usualDelayNanos = usualDelayNanos;
         this.maxDelayNanos = usualDelayNanos;
     }
@@ -39,6 +44,25 @@ final class Network {
         if (duplicateRate > 0 && random.nextDouble() < duplicateRate) {
             time.after(delay() * (1 + random.nextInt(8)), delivery);
         }
+    }
+
+    /**
+     * Sends a message on the bulk connection, which is slow, preserves order, and is shared by all groups of a node.
+     *
+     * @return false if the queue of the connection is full
+     */
+    boolean sendBulk(int from, int to, int bytes, Runnable delivery) {
+        long queuedNanos = Math.max(0, bulkIdleAtNanos[from][to] - time.now());
+        if (queuedNanos > MAX_BULK_QUEUE_NANOS) {
+            return false;
+        }
+        messages++;
+        queuedNanos += bytes * BULK_NANOS_PER_BYTE;
+        bulkIdleAtNanos[from][to] = time.now() + queuedNanos;
+        if (!isLost(from, to)) {
+            time.after(queuedNanos + usualDelayNanos, delivery);
+        }
+        return true;
     }
 
     /** A call or its answer: a client counts its attempts, so these are not duplicated behind its back. */

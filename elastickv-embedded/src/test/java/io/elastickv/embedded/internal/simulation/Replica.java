@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.node.replica.ShardRecovery;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.GroupListener;
 import io.elastickv.embedded.internal.raft.GroupSnapshots;
+import io.elastickv.embedded.internal.raft.GroupTransport;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ReadCallback;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
@@ -91,7 +92,7 @@ final class Replica implements StateMachine, GroupListener {
                 process.loop(),
                 core,
                 process.log.group(groupId),
-                this::send,
+                new Transport(),
                 this,
                 snapshots,
                 this,
@@ -131,7 +132,7 @@ final class Replica implements StateMachine, GroupListener {
                 process.loop(),
                 core,
                 process.log.group(groupId),
-                this::send,
+                new Transport(),
                 this,
                 mutation.snapshots(this, checkpoints),
                 this,
@@ -158,10 +159,22 @@ final class Replica implements StateMachine, GroupListener {
         return new ShardStateMachine(groupId, 1, owned, empty, simulation.scenario.sessionLimits);
     }
 
-    private void send(String peer, int ofGroup, RaftMessage message) {
+    private final class Transport implements GroupTransport {
+        @Override
+        public void send(String peer, int ofGroup, RaftMessage message) {
+            transmit(peer, ofGroup, message, false);
+        }
+
+        @Override
+        public boolean sendBulk(String peer, int ofGroup, RaftMessage message) {
+            return transmit(peer, ofGroup, message, true);
+        }
+    }
+
+    private boolean transmit(String peer, int ofGroup, RaftMessage message, boolean bulk) {
         RaftMessage sent = simulation.mutation.sent(this, peer, message);
         simulation.oracle.sent(ofGroup, member, peer, sent);
-        simulation.sendToReplica(this, peer, sent);
+        return simulation.sendToReplica(this, peer, sent, bulk);
     }
 
     void count() {

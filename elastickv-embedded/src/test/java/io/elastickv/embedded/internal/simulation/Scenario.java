@@ -67,6 +67,9 @@ final class Scenario {
     /** What an entry may have in which that is taken in: often less than what was given. */
     final int entryBytes;
 
+    /** Appends above this size use the bulk connection. */
+    private final int maxSmallAppendBytes;
+
     private final boolean oneByOne;
     private final boolean longOutages;
     private final SplittableRandom tuning;
@@ -125,6 +128,8 @@ final class Scenario {
         pieceBytes = more.nextInt(3) == 0 ? 100 + more.nextInt(1_000) : 256 << 10;
         entryBytes = more.nextBoolean() ? 100 + more.nextInt(1_000) : 31 << 20;
         leases = more.nextInt(4) == 0 && mutation == Mutation.NONE;
+        boolean twoConnections = more.nextBoolean() && mutation == Mutation.NONE;
+        maxSmallAppendBytes = twoConnections ? 100 + more.nextInt(500) : RaftConfig.MAX_SMALL_APPEND_BYTES;
         idles = seed % 3 == 0 && mutation == Mutation.NONE;
     }
 
@@ -169,7 +174,8 @@ final class Scenario {
                 2_000 + tuning.nextInt(20_000),
                 1 + tuning.nextInt(4_000),
                 null,
-                leases ? new LeaseTimes(electionNanos / 2, electionNanos / 2) : LeaseTimes.NONE);
+                leases ? new LeaseTimes(electionNanos / 2, electionNanos / 2) : LeaseTimes.NONE,
+                maxSmallAppendBytes);
     }
 
     @Override

@@ -222,18 +222,24 @@ final class Simulation {
 
     // ---- the network
 
-    void sendToReplica(Replica from, String peer, RaftMessage message) {
+    /** Returns false if the queue of the bulk connection has no room for the message. */
+    boolean sendToReplica(Replica from, String peer, RaftMessage message, boolean bulk) {
         ByteBuffer bytes = ByteBuffer.allocate(RaftMessageCodec.encodedSize(message));
         RaftMessageCodec.encode(message, bytes);
         bytes.flip();
         Node to = homes.computeIfAbsent(peer, member -> node(MemberId.node(member)));
-        network.send(from.process.node.number, to.number, () -> {
+        Runnable delivery = () -> {
             Replica replica = to.replica(from.groupId);
             if (replica != null && replica.member.equals(peer) && !from.process.tookItsMessagesAlong()) {
                 RaftMessage received = RaftMessageCodec.decode(bytes.duplicate());
                 replica.process.onLoop(() -> replica.group.receive(from.member, received));
             }
-        });
+        };
+        if (bulk) {
+            return network.sendBulk(from.process.node.number, to.number, bytes.remaining(), delivery);
+        }
+        network.send(from.process.node.number, to.number, delivery);
+        return true;
     }
 
     void request(int client, int node, int group, Consumer<Replica> action, Reply reply) {

@@ -3,9 +3,11 @@ package io.elastickv.embedded.internal.node.replica;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.raft.GroupTransport;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.RaftMessageCodec;
+import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.EncodedMessage;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -49,6 +51,21 @@ public final class GroupFrames {
             throw new IllegalArgumentException("member " + member + ": a key has at most 255 bytes");
         }
         return key;
+    }
+
+    /** Returns a transport that sends this replica's messages over {@code channel}. */
+    GroupTransport over(ClusterChannel channel) {
+        return new GroupTransport() {
+            @Override
+            public void send(String peer, int groupId, RaftMessage message) {
+                channel.sendGroup(nodeOf(peer), groupId, frame(peer, message));
+            }
+
+            @Override
+            public boolean sendBulk(String peer, int groupId, RaftMessage message) {
+                return channel.sendGroupBulk(nodeOf(peer), groupId, frame(peer, message));
+            }
+        };
     }
 
     /** The node that {@code member} is on. */

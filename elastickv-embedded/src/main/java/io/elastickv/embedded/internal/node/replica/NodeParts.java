@@ -94,8 +94,7 @@ public record NodeParts(
                 loopOf.apply(id),
                 core,
                 log.group(id),
-                (peer, groupId, message) ->
-                        channel.sendGroup(frames.nodeOf(peer), groupId, frames.frame(peer, message)),
+                frames.over(channel),
                 machine,
                 own,
                 listener,
@@ -137,7 +136,8 @@ public record NodeParts(
                 // Followers further behind are sent what the log has.
                 Math.max(LEAST_CACHE_BYTES, MemoryLimits.HERE.cachedBytes() / replicasHere),
                 birth.preferredLeader().equals(config.name()) ? memberId : null,
-                leases);
+                leases,
+                defaults.maxSmallAppendBytes());
     }
 
     @Override

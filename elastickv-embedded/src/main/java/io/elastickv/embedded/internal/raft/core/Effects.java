@@ -24,8 +24,9 @@ public final class Effects {
      * @param afterDurable it may leave only when the persists and appends of these and of all earlier effects are
      *     durable; if that write fails it must never leave. Other messages leave at once, in parallel with the disk
      *     (Ongaro, 10.2.1).
+     * @param bulk whether the message must use the bulk connection, behind earlier bulk messages to the same peer
      */
-    public record Outbound(String to, RaftMessage message, boolean afterDurable) {}
+    public record Outbound(String to, RaftMessage message, boolean afterDurable, boolean bulk) {}
 
     /**
      * A read may be served from a state machine that has applied at least {@code index}.
@@ -176,11 +177,15 @@ public final class Effects {
     }
 
     void send(String to, RaftMessage message) {
-        messages.add(new Outbound(to, message, false));
+        messages.add(new Outbound(to, message, false, false));
+    }
+
+    void sendBulk(String to, RaftMessage message) {
+        messages.add(new Outbound(to, message, false, true));
     }
 
     void sendAfterDurable(String to, RaftMessage message) {
-        messages.add(new Outbound(to, message, true));
+        messages.add(new Outbound(to, message, true, false));
     }
 
     void readReady(long context, long index, long leaderWallMillis) {

@@ -24,16 +24,19 @@ final class Leader {
     private static final int RESERVED_PART = 8;
 
     private final CoreState s;
+    private final AppendSender sender;
     private LongFunction<Optional<byte[]>> lossMarker = wallMillis -> Optional.empty();
 
     private long termStartIndex;
     private long uncommittedBytes;
     private @Nullable String transferTarget;
     private boolean transferAsked;
+    private long transferAskedNanos;
     private long transferDeadlineNanos;
 
     Leader(CoreState state) {
         s = state;
+        sender = new AppendSender(state);
     }
 
     /** Opens the term that was won. */
@@ -43,9 +46,13 @@ final class Leader {
         uncommittedBytes = 0;
         termStartIndex = s.log.lastIndex() + 1;
         s.lease.begin(s.nowNanos);
-        s.replication.begin(s.election.term(), termStartIndex, s.nowNanos);
+        s.replication.begin(termStartIndex, s.nowNanos);
         Optional<byte[]> marker = afterLoss ? lossMarker.apply(s.wallMillis) : Optional.empty();
         appendOwn(marker.isPresent() ? EntryKind.COMMAND : EntryKind.NOOP, marker.orElse(NO_PAYLOAD));
+    }
+
+    AppendSender sender() {
+        return sender;
     }
 
     void markLosses(LongFunction<Optional<byte[]>> marker) {
@@ -78,8 +85,12 @@ final class Leader {
                 return false; // whoever was to lead next does not answer; the others will find somebody
             }
         }
-        if (s.replication.anythingDue(s.commitIndex, s.nowNanos)) {
-            transferAsked = false; // the request may have been lost: ask again with the heartbeat
+        // A request to take over may have been lost. It needs its own timer, because steady reads postpone heartbeats.
+        boolean askAgain = transferTarget != null
+                && transferAsked
+                && s.nowNanos - transferAskedNanos >= s.config.heartbeatIntervalNanos();
+        if (askAgain || sender.dueInNanos() <= 0) {
+            transferAsked = false;
             s.workPending = true;
         }
         return true;
@@ -93,7 +104,7 @@ final class Leader {
     }
 
     long dueInNanos() {
-        long due = Math.min(s.replication.dueInNanos(s.commitIndex, s.nowNanos), s.config.heartbeatIntervalNanos());
+        long due = Math.min(sender.dueInNanos(), s.config.heartbeatIntervalNanos());
         return transferTarget == null ? due : Math.min(due, transferDeadlineNanos - s.nowNanos);
     }
 
@@ -195,9 +206,9 @@ final class Leader {
 
     // ------------------------------------------------------------------------------------------------ commit
 
-    void onAppendResponse(int sender, AppendResponse m) {
+    void onAppendResponse(int ordinal, AppendResponse m) {
         long round = s.rules.answeredRound(m.round(), s.reads.round());
-        if (s.replication.onResponse(sender, m, round, s.reads.round(), s.nowNanos)) {
+        if (s.replication.onResponse(ordinal, m, round, s.reads.round(), s.nowNanos)) {
             advanceCommit();
         }
         confirmRound();
@@ -238,8 +249,8 @@ final class Leader {
     }
 
     /** A member that has lost the end of its log starts anew. */
-    void onMemoryLost(String from, int sender, MemoryLost m) {
-        s.replication.forget(sender, s.nowNanos);
+    void onMemoryLost(String from, int ordinal, MemoryLost m) {
+        s.replication.forget(ordinal, s.nowNanos);
         s.out.send(from, new RecoverUpTo(s.election.term(), m.context(), s.log.lastIndex()));
         s.workPending = true;
     }
@@ -295,7 +306,7 @@ final class Leader {
         while (s.rules.servesReads(s.commitIndex, termStartIndex) && s.reads.startRound(s.commitIndex, s.wallMillis)) {
             confirmRound(); // at once in a group of one
         }
-        s.replication.send(s.out, s.commitIndex, s.reads.round(), s.nowNanos);
+        sender.send();
         if (transferTarget == null || transferAsked) {
             return;
         }
@@ -304,6 +315,7 @@ final class Leader {
             transferTarget = null; // no longer a voter
         } else if (s.replication.peer(target).matchIndex == s.log.lastIndex()) {
             transferAsked = true;
+            transferAskedNanos = s.nowNanos;
             s.lease.giveUp();
             s.out.send(transferTarget, new TimeoutNow(s.election.term()));
         }

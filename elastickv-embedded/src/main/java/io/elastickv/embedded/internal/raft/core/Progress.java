@@ -26,8 +26,11 @@ final class Progress {
     /** First index of the outstanding read of old entries, or 0. */
     long logReadFrom;
 
-    /** Whether the follower is to be told that it needs a snapshot. */
-    boolean tellSnapshot;
+    /** Whether the follower has yet to be sent its first notice that it needs a snapshot. */
+    boolean snapshotNoticePending;
+
+    /** The time of the last such notice. */
+    long snapshotNoticeNanos;
 
     /** The follower has lost the end of its log, and has recovered when it has the entries up to here. */
     private long recoverUpTo;
@@ -39,17 +42,12 @@ final class Progress {
     boolean logReadFailed;
     long logReadRetryAtNanos;
 
-    private final long[] flightEnd;
-    private final long[] flightBytes;
-    private int flightHead;
-    private int flights;
-    private long bytesInFlight;
+    final AppendWindow window;
 
-    Progress(int ordinal, String name, int maxInFlightAppends) {
+    Progress(int ordinal, String name, RaftConfig config) {
         this.ordinal = ordinal;
         this.name = name;
-        flightEnd = new long[maxInFlightAppends];
-        flightBytes = new long[maxInFlightAppends];
+        window = new AppendWindow(config);
     }
 
     /** Starts anew at the beginning of a term; whether the peer is reachable is not a matter of terms. */
@@ -78,9 +76,9 @@ final class Progress {
 
     void needSnapshot() {
         state = State.NEEDS_SNAPSHOT;
-        tellSnapshot = true;
+        snapshotNoticePending = true;
         logReadFrom = 0;
-        clearFlights();
+        window.clear();
     }
 
     /**
@@ -103,48 +101,16 @@ final class Progress {
         state = State.PROBE;
         nextIndex = next;
         probeOutstanding = false;
-        tellSnapshot = false;
-        clearFlights();
+        snapshotNoticePending = false;
+        window.clear();
     }
 
     void replicateFrom(long next) {
         state = State.REPLICATE;
         nextIndex = next;
         probeOutstanding = false;
-        tellSnapshot = false;
-    }
-
-    boolean windowOpen() {
-        return flights < flightEnd.length;
-    }
-
-    int flights() {
-        return flights;
-    }
-
-    long bytesInFlight() {
-        return bytesInFlight;
-    }
-
-    void flightSent(long endIndex, long bytes) {
-        int slot = (flightHead + flights) % flightEnd.length;
-        flightEnd[slot] = endIndex;
-        flightBytes[slot] = bytes;
-        flights++;
-        bytesInFlight += bytes;
-    }
-
-    void flightsLandedUpTo(long index) {
-        while (flights > 0 && flightEnd[flightHead] <= index) {
-            bytesInFlight -= flightBytes[flightHead];
-            flightHead = (flightHead + 1) % flightEnd.length;
-            flights--;
-        }
-    }
-
-    private void clearFlights() {
-        flights = 0;
-        bytesInFlight = 0;
+        snapshotNoticePending = false;
+        window.startAfter(next - 1);
     }
 
     PeerProgress snapshot(boolean voter, long timeoutNanos, long nowNanos) {
@@ -158,7 +124,7 @@ final class Progress {
                 nextIndex,
                 lastContactNanos,
                 reachable,
-                flights,
-                bytesInFlight);
+                window.count(),
+                window.bytes());
     }
 }

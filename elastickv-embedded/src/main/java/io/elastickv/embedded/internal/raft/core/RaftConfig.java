@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param maxCachedEntryBytes entries kept in memory; more while they are not yet durable and committed
  * @param preferredLeader the member that campaigns first after a start of the whole group, or null
  * @param leases whether, and for how long, leaders read without asking
+ * @param maxSmallAppendBytes the size of the largest append that uses the fast connection instead of the bulk
+ *     connection
  */
 public record RaftConfig(
         String self,
@@ -32,7 +34,13 @@ public record RaftConfig(
         long maxUncommittedBytes,
         long maxCachedEntryBytes,
         @Nullable String preferredLeader,
-        LeaseTimes leases) {
+        LeaseTimes leases,
+        int maxSmallAppendBytes) {
+
+    /**
+     * The default of {@link #maxSmallAppendBytes}. It leaves room for headers below the transport's limit of 32 KiB.
+     */
+    public static final int MAX_SMALL_APPEND_BYTES = 31 << 10;
 
     /** Rejects contradictions, naming field and value. */
     public RaftConfig {
@@ -75,11 +83,21 @@ public record RaftConfig(
                 maxUncommittedBytes,
                 maxCachedEntryBytes,
                 preferredLeader,
-                LeaseTimes.NONE);
+                LeaseTimes.NONE,
+                MAX_SMALL_APPEND_BYTES);
     }
 
     /** The same with {@code newLeases}. */
     public RaftConfig withLeases(LeaseTimes newLeases) {
+        return with(newLeases, maxSmallAppendBytes);
+    }
+
+    /** Returns a copy with another {@link #maxSmallAppendBytes}. */
+    public RaftConfig withMaxSmallAppendBytes(int bytes) {
+        return with(leases, bytes);
+    }
+
+    private RaftConfig with(LeaseTimes newLeases, int newMaxSmallAppendBytes) {
         return new RaftConfig(
                 self,
                 electionTimeoutNanos,
@@ -92,7 +110,8 @@ public record RaftConfig(
                 maxUncommittedBytes,
                 maxCachedEntryBytes,
                 preferredLeader,
-                newLeases);
+                newLeases,
+                newMaxSmallAppendBytes);
     }
 
     /** Settings for a local network: election timeout 1 s, heartbeats every 100 ms, windows of a few megabytes. */

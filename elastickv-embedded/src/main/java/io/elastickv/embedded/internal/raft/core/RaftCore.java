@@ -444,8 +444,21 @@ public final class RaftCore {
         if (target < 0 || !s.election.isLeader()) {
             return;
         }
-        s.replication.onLogRead(target, fromIndex, entries, s.out, s.commitIndex, s.reads.round(), s.nowNanos);
+        leader.sender().onLogRead(s.replication.peer(target), fromIndex, entries);
         s.workPending = true;
+    }
+
+    /**
+     * Reports that the transport had no room for a {@linkplain Effects.Outbound#bulk() bulk message} of the effects
+     * that were taken last. The core sends the entries again later. The host must drop the remaining bulk messages of
+     * those effects to the same peer, which would only be rejected.
+     */
+    public void bulkRefused(Effects.Outbound refused) {
+        s.checkUsable();
+        int target = s.members.ordinal(refused.to());
+        if (target >= 0 && s.election.isLeader() && refused.message() instanceof RaftMessage.AppendRequest append) {
+            leader.sender().onRefused(s.replication.peer(target), append);
+        }
     }
 
     /**

@@ -100,6 +100,11 @@ class Rules {
         return false;
     }
 
+    /** Returns whether the leader repeats a snapshot notice even while reads keep postponing its heartbeats. */
+    boolean repeatsSnapshotNoticeUnderLoad() {
+        return true;
+    }
+
     /** Whether a snapshot at {@code index} may replace a state at {@code appliedIndex}. */
     boolean acceptsSnapshot(long index, long appliedIndex) {
         return index > appliedIndex;

@@ -72,7 +72,8 @@ final class ScriptedCluster {
                     d.maxUncommittedBytes(),
                     d.maxCachedEntryBytes(),
                     d.preferredLeader(),
-                    d.leases());
+                    d.leases(),
+                    d.maxSmallAppendBytes());
             nodes.add(new Node(config, Configuration.of(names)));
             start(name);
         }

@@ -73,6 +73,8 @@ final class SimCluster {
     final SimOracle oracle;
     final SimFaults faults;
     final SimAdmin admin;
+    final SimCatchUp catchUp;
+    private final @Nullable SimLinks links;
     static final long START_NANOS = 1_000_000_000_000L;
     long nowNanos = START_NANOS;
 
@@ -95,6 +97,7 @@ final class SimCluster {
     int acknowledged;
     int readsDone;
     int readsFailed;
+    int bulkRefusals;
     long eventsRun;
 
     SimCluster(long seed, SimMutation mutation) {
@@ -124,6 +127,9 @@ final class SimCluster {
         }
         cut = new boolean[places][places];
         faults = new SimFaults(this);
+        SplittableRandom underLoad = new SplittableRandom(~seed);
+        catchUp = new SimCatchUp(this, underLoad);
+        links = mutation.slowLinks() ? new SimLinks(this, underLoad) : null;
         oracle = new SimOracle(initial, (member, index, term) -> {
             SimDisk gone = lost.get(member);
             SimNode node = find(member);
@@ -132,6 +138,23 @@ final class SimCluster {
     }
 
     RaftConfig config(String name) {
+        if (mutation.slowLinks()) {
+            // As in production, the window holds many appends, and an append can be much larger than a small message.
+            return new RaftConfig(
+                    name,
+                    100 * MILLI,
+                    20 * MILLI,
+                    64,
+                    2_000,
+                    32,
+                    16_000,
+                    64,
+                    32_000,
+                    1 + random.nextInt(30_000),
+                    preferred,
+                    LeaseTimes.NONE,
+                    mutation.maxSmallAppendBytes());
+        }
         return new RaftConfig(
                 name,
                 100 * MILLI,
@@ -144,7 +167,8 @@ final class SimCluster {
                 500 + random.nextInt(4_000),
                 1 + random.nextInt(2_000),
                 preferred,
-                leases.times(place(name)));
+                leases.times(place(name)),
+                RaftConfig.MAX_SMALL_APPEND_BYTES);
     }
 
     /** Runs the whole story of this seed. */
@@ -155,7 +179,17 @@ final class SimCluster {
         admin.begin();
         runUntil(nowNanos + (profile == Profile.POWER_CUTS || mutation.idles() ? LONG_FAULTY_NANOS : FAULTY_NANOS));
         heal();
+        if (mutation.slowLinks()) {
+            catchUp.readContinuously();
+        }
         checkRecovery();
+        if (mutation.slowLinks()) {
+            catchUp.run();
+        }
+    }
+
+    void runFor(long nanos) {
+        runUntil(nowNanos + nanos);
     }
 
     private void runUntil(long endNanos) {
@@ -191,14 +225,30 @@ final class SimCluster {
         }
     }
 
+    /** Sends a message on the bulk connection, and returns false if the queue of that connection is full. */
+    boolean sendBulk(SimNode from, String to, RaftMessage message) {
+        if (links != null && links.isBulkQueueFull(from.place, place(to))) {
+            bulkRefusals++;
+            return false;
+        }
+        transmit(from.name, to, message, true);
+        return true;
+    }
+
     void transmit(String from, String to, RaftMessage message) {
+        transmit(from, to, message, false);
+    }
+
+    private void transmit(String from, String to, RaftMessage message, boolean bulk) {
+        catchUp.count(to, message);
         int source = place(from);
         int target = place(to);
         if (cut[source][target] || random.nextDouble() < dropRate) {
             return;
         }
         RaftMessage received = random.nextInt(16) == 0 ? throughBytes(message) : message;
-        after(random.nextLong(maxDelayNanos), () -> deliver(from, to, received));
+        long delay = links == null ? random.nextLong(maxDelayNanos) : links.enqueue(source, target, message, bulk);
+        after(delay, () -> deliver(from, to, received));
         if (random.nextDouble() < duplicateRate) {
             after(random.nextLong(10 * maxDelayNanos), () -> deliver(from, to, received));
         }
@@ -359,7 +409,10 @@ final class SimCluster {
     }
 
     private byte[] payload() {
-        return ByteBuffer.allocate(8 + random.nextInt(60)).putLong(nextId++).array();
+        int maxBytes = mutation.slowLinks() && random.nextInt(8) == 0 ? 2_500 : 60;
+        return ByteBuffer.allocate(8 + random.nextInt(maxBytes))
+                .putLong(nextId++)
+                .array();
     }
 
     // ---------------------------------------------------------------------------------------------- recovery

@@ -25,6 +25,18 @@ class SimMutation {
         }
     };
 
+    /** Links are slow, values have mixed sizes, and reads continue while the cluster recovers. */
+    static class SlowLinks extends SimMutation {
+        SlowLinks(Rules rules) {
+            super(null, rules);
+        }
+
+        @Override
+        boolean slowLinks() {
+            return true;
+        }
+    }
+
     private final SimCluster.@Nullable Profile profile;
     private final Rules rules;
 
@@ -53,7 +65,17 @@ class SimMutation {
 
     /** Whether nothing is broken. */
     final boolean isNone() {
-        return this == NONE || this == LEASES || this == IDLE;
+        return this == NONE || this == LEASES || this == IDLE || (getClass() == SlowLinks.class && rules == Rules.RAFT);
+    }
+
+    /** Returns whether the network is a {@link SimLinks}. */
+    boolean slowLinks() {
+        return false;
+    }
+
+    /** Returns the size above which a leader on slow links expects an append to use the bulk connection. */
+    int maxSmallAppendBytes() {
+        return SimLinks.MAX_SMALL_APPEND_BYTES;
     }
 
     /** Whether leaders read under leases. */

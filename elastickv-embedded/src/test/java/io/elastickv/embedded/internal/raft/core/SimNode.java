@@ -362,8 +362,14 @@ final class SimNode {
             cluster.oracle.appended(name, entry, log.termAt(entry.index() - 1));
         }
         List<Effects.Outbound> after = new ArrayList<>();
+        String refusedPeer = null;
         for (Effects.Outbound out : effects.messages()) {
-            if (out.afterDurable() && cluster.mutation.waitsForDurability()) {
+            if (out.bulk()) {
+                if (!out.to().equals(refusedPeer) && !cluster.sendBulk(this, out.to(), out.message())) {
+                    refusedPeer = out.to();
+                    core().bulkRefused(out);
+                }
+            } else if (out.afterDurable() && cluster.mutation.waitsForDurability()) {
                 after.add(out);
             } else {
                 cluster.send(this, out.to(), out.message());
