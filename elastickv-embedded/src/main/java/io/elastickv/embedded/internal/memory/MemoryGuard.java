@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.memory;
 
+import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
+import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Pool;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
@@ -81,6 +83,23 @@ public final class MemoryGuard {
 
     public boolean isFull() {
         return full;
+    }
+
+    /** Returns how much more data the node can take before it is full. Any thread may call this. */
+    public MemoryRoom room() {
+        long stored = storedBytes.getAsLong();
+        if (processBytes == null) {
+            return new MemoryRoom(false, new Pool(limitBytes - stored, limitBytes), Pool.UNLIMITED);
+        }
+        Pool heap = new Pool(HEAP_BYTES - StoredBytes.HEAP.total(), HEAP_BYTES);
+        long used = processBytes.getAsLong();
+        if (used == 0 || limitBytes == ProcessMemory.UNLIMITED) {
+            return new MemoryRoom(true, heap, Pool.UNLIMITED);
+        }
+        long high = (long) (HIGH * limitBytes);
+        // An application that fills its process by itself may still keep a small store.
+        long forSmallStore = (long) Math.min(NEGLIGIBLE * limitBytes - stored, CRITICAL * limitBytes - used);
+        return new MemoryRoom(true, heap, new Pool(Math.max(high - used, forSmallStore), high));
     }
 
     /** To be called several times a second; returns whether {@link #isFull} has changed. */

@@ -151,6 +151,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         this.membership = new Membership(
                 context,
                 storage == null ? null : storage.replicas(),
+                storage == null ? null : storage.reservations(),
                 members,
                 lifecycle::isOpen,
                 this::tellStatus,

@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
+import io.elastickv.embedded.internal.node.control.MemoryReservations;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
 import io.elastickv.embedded.internal.node.replica.LeaderTracker;
@@ -51,6 +52,7 @@ public final class NodeStorage implements AutoCloseable {
     private final NodeThreads threads;
     private final SplitOffs splitOffs;
     private final MemoryGuard memory;
+    private final MemoryReservations reservations;
     private final NodeCheckpoints checkpoints;
     private final LocalReplicas replicas;
     private final RaftDiagnostics diagnostics;
@@ -90,6 +92,9 @@ public final class NodeStorage implements AutoCloseable {
             }
         });
         this.checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
+        this.reservations = new MemoryReservations(
+                self, hosts, memory::room, checkpoints::require, channel.rpc()::call, System::nanoTime);
+        reservations.register(channel.rpc(), threads::control);
         this.replicas = new LocalReplicas(
                 new RunningReplicas(
                         self,
@@ -123,6 +128,10 @@ public final class NodeStorage implements AutoCloseable {
 
     MemoryGuard memory() {
         return memory;
+    }
+
+    MemoryReservations reservations() {
+        return reservations;
     }
 
     NodeDirectory directory() {

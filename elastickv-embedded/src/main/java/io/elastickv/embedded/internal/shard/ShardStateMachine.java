@@ -492,7 +492,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         }
     }
 
-    /** On the apply thread. */
+    /** Returns the store. Threads other than the apply thread may only ask the store for its sizes. */
     public ShardStore store() {
         return state.store;
     }

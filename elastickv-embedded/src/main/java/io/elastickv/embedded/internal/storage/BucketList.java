@@ -166,6 +166,15 @@ final class BucketList implements AutoCloseable {
         return (slot >> bucketShift) - (firstSlot >> bucketShift);
     }
 
+    long dataBytes() {
+        long sum = 0;
+        for (int i = 0; i < buckets.length; i++) {
+            BucketHolder holder = at(i);
+            sum += holder == null ? 0 : holder.bucket().dataBytes();
+        }
+        return sum;
+    }
+
     /** Memory reserved outside the heap in bytes; what is resident may be less. */
     long offHeapBytes() {
         long sum = 0;

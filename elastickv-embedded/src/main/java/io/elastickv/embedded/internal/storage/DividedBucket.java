@@ -398,6 +398,16 @@ final class DividedBucket implements Bucket {
         }
     }
 
+    /** Overestimates until all entries are moved, because this part's share of the frozen bucket is unknown. */
+    @Override
+    public long dataBytes() {
+        Bucket above = top;
+        Below present = below;
+        return Math.max(
+                above == null ? 0 : above.dataBytes(),
+                present == null ? 0 : present.bucket().dataBytes());
+    }
+
     /** What is below counts in full, with either part. */
     @Override
     public long offHeapBytes() {

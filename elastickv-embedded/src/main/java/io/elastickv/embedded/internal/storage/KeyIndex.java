@@ -72,6 +72,11 @@ public final class KeyIndex {
         return length == 0 ? null : new ByteKey(Arrays.copyOf(key, length));
     }
 
+    /** Returns the approximate heap usage of this index in bytes. */
+    long heapBytes() {
+        return account.bytes();
+    }
+
     /** Hands slots over, or with null forgets them. */
     void moveTo(@Nullable KeyIndex to, int first, int last) {
         groups.moveTo(to == null ? null : to.groups, first, last);

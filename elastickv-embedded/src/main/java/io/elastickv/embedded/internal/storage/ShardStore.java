@@ -466,6 +466,16 @@ public final class ShardStore implements AutoCloseable {
         return expiry.collect(nowMillis, limit);
     }
 
+    /** Returns the approximate total length of all keys and values in bytes. */
+    public long dataBytes() {
+        return buckets.dataBytes();
+    }
+
+    /** Returns the approximate heap usage of the {@linkplain #index() key index} in bytes. */
+    public long indexBytes() {
+        return buckets.sorted.heapBytes();
+    }
+
     /** Memory reserved outside the heap in bytes; what is resident may be less. */
     public long offHeapBytes() {
         int token = gate.enter();

@@ -37,6 +37,14 @@ final class MemoryGuardTest {
     }
 
     @Test
+    void theRoomForReplicasEndsWhereWritesAreRefused() {
+        isFullWith(400, 800);
+        assertThat(guard.room().process().freeBytes()).isEqualTo(50);
+        isFullWith(10, 900);
+        assertThat(guard.room().process().freeBytes()).as("for a small store").isEqualTo(40);
+    }
+
+    @Test
     void theLeastLimitOfAllControlGroupsCounts(@TempDir Path root) throws IOException {
         ProcessMemory process = new ProcessMemory(root);
         assertThat(process.limitBytes()).isEqualTo(ProcessMemory.UNLIMITED);

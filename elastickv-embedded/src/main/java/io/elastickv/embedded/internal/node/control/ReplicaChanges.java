@@ -53,17 +53,34 @@ public final class ReplicaChanges {
         void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }
 
+    /** Decides whether a node has room for a new replica. */
+    public interface Admission {
+
+        /** Admits every replica. */
+        Admission UNLIMITED = (leader, node, restores, outcome) -> outcome.accept(Answer.DONE);
+
+        /**
+         * Asks {@code node} to admit a copy of {@code leader}. Must not block.
+         *
+         * @param restores whether the node is already a member of the group and has lost its data
+         * @param outcome called once, on any thread
+         */
+        void request(ShardHost leader, String node, boolean restores, Consumer<Answer> outcome);
+    }
+
     private final String self;
     private final Map<Integer, ShardHost> shards;
     private final Identities identities;
     private final Peers peers;
     private final Calls calls;
+    private final Admission admission;
     private final long silenceNanos;
 
     /** The shards for which a replica is being made; and what hindered the last step. */
     private final Set<Integer> making = ConcurrentHashMap.newKeySet();
 
     private final Map<Integer, String> hindrances = new ConcurrentHashMap<>();
+    private final MemoryRefusals refusals;
     private final OrphanReplicas orphans = new OrphanReplicas();
     /** How often {@link #repair} was called. */
     private final AtomicInteger rounds = new AtomicInteger();
@@ -79,6 +96,20 @@ public final class ReplicaChanges {
             Peers peers,
             Calls calls,
             long silenceNanos) {
+        this(self, shards, identities, peers, calls, Admission.UNLIMITED, silenceNanos);
+    }
+
+    /** Creates an instance that asks {@code admission} before it creates a replica. */
+    public ReplicaChanges(
+            String self,
+            Map<Integer, ShardHost> shards,
+            Identities identities,
+            Peers peers,
+            Calls calls,
+            Admission admission,
+            long silenceNanos) {
+        this.admission = admission;
+        this.refusals = new MemoryRefusals(self);
         this.silenceNanos = silenceNanos;
         this.self = self;
         this.shards = shards;
@@ -140,6 +171,14 @@ public final class ReplicaChanges {
                 State state = known.done() ? State.DONE : known.impossible() ? State.REFUSED : State.LATER;
                 String progress = request.add() && !known.done() ? progressOf(host, request.node()) : "";
                 answer.accept(new Answer(state, progress.isEmpty() ? known.why() : known.why() + "; " + progress));
+                return;
+            }
+            String refusal = step instanceof ChangePlanner.Make
+                    ? refusals.recent(
+                            request.shard(), request.node(), host.loop().nowNanos())
+                    : null;
+            if (refusal != null) {
+                answer.accept(Answer.refused(refusal));
             } else {
                 String hindrance = hindrances.get(request.shard());
                 take(host, step);
@@ -267,9 +306,28 @@ public final class ReplicaChanges {
     private void make(ShardHost host, ChangePlanner.Make make) {
         int shard = host.group().groupId();
         String nodeId = identities.nodeIdOf(make.node());
-        if (nodeId == null || !making.add(shard)) {
+        long nowNanos = host.loop().nowNanos();
+        if (nodeId == null || refusals.recent(shard, make.node(), nowNanos) != null || !making.add(shard)) {
             return;
         }
+        boolean restores = host.group().configuration().voters().stream()
+                .anyMatch(member -> MemberId.node(member).equals(make.node()));
+        admission.request(host, make.node(), restores, outcome -> {
+            if (outcome.isDone()) {
+                makeAdmitted(host, make, nodeId);
+                return;
+            }
+            if (outcome.state() == State.REFUSED) {
+                refusals.add(shard, make.node(), outcome.text(), restores, nowNanos);
+            } else {
+                hinder(shard, outcome.text());
+            }
+            making.remove(shard);
+        });
+    }
+
+    private void makeAdmitted(ShardHost host, ChangePlanner.Make make, String nodeId) {
+        int shard = host.group().groupId();
         ShardBirth birth = host.birth().isSplitOff() ? host.birth() : null;
         byte[] request = new ReplicaProtocol.Make(
                         shard, nodeId, make.key(), birth, host.group().status().committedConfiguration())

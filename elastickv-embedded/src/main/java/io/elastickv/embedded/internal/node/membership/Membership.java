@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.control.GoneShards;
+import io.elastickv.embedded.internal.node.control.MemoryReservations;
 import io.elastickv.embedded.internal.node.control.OwnershipProtocol;
 import io.elastickv.embedded.internal.node.control.ReplicaChanges;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
@@ -50,6 +51,7 @@ public final class Membership implements Greeting.Members {
     private final String self;
     private final @Nullable NodeDirectory directory;
     private final @Nullable LocalReplicas replicas;
+    private final @Nullable MemoryReservations reservations;
     private final ShardMembers members;
     private final Identities identities;
     private final ReplicaChanges changes;
@@ -69,6 +71,7 @@ public final class Membership implements Greeting.Members {
     public Membership(
             NodeContext context,
             @Nullable LocalReplicas replicas,
+            @Nullable MemoryReservations reservations,
             ShardMembers members,
             BooleanSupplier open,
             Runnable tellOthers,
@@ -79,6 +82,7 @@ public final class Membership implements Greeting.Members {
         this.self = config.name();
         this.directory = context.directory();
         this.replicas = replicas;
+        this.reservations = reservations;
         this.members = members;
         this.peers = context.peers();
         this.router = context.router();
@@ -101,6 +105,7 @@ public final class Membership implements Greeting.Members {
                 identities,
                 peers,
                 rpc::call,
+                reservations == null ? ReplicaChanges.Admission.UNLIMITED : reservations,
                 config.consensus().electionTimeout().toNanos() / 2);
         this.gone = new GoneShards(self, shard -> replicas != null && replicas.isGoneForGood(shard), rpc::call);
         this.survivors = new Survivors(self, shards, members, replicas);
@@ -128,6 +133,11 @@ public final class Membership implements Greeting.Members {
 
     public ShardMembers members() {
         return members;
+    }
+
+    /** Returns the node's memory reservations, or null if the node stores no data. */
+    public @Nullable MemoryReservations reservations() {
+        return reservations;
     }
 
     Survivors survivors() {

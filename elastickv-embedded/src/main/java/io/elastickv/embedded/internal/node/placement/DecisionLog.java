@@ -44,4 +44,9 @@ final class DecisionLog implements EventSink {
     public void decided(String what) {
         LOG.info("node {}: {}", self, what);
     }
+
+    @Override
+    public void warned(String problem) {
+        LOG.warn("node {}: {}", self, problem);
+    }
 }

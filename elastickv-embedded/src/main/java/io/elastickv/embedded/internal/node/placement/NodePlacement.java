@@ -81,7 +81,8 @@ public final class NodePlacement implements AutoCloseable {
                 ? null
                 : new LoadReporter(
                         self, () -> Reports.metered(shards), directory::freeBytes, utilization, System::nanoTime);
-        this.reports = new Reports(self, router, channel.rpc(), clock, reporter, new LoadTable());
+        this.reports =
+                new Reports(self, router, channel.rpc(), clock, reporter, membership.reservations(), new LoadTable());
         this.catalog = new CatalogMirror(self, channel.rpc(), threads::control);
         catalog.onChange((before, after) -> {
             version.raise(after.settings().version());

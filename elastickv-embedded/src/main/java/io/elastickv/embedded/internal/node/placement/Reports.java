@@ -1,11 +1,14 @@
 package io.elastickv.embedded.internal.node.placement;
 
+import io.elastickv.embedded.internal.node.control.MemoryReservations;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.load.LoadReport;
 import io.elastickv.embedded.internal.placement.load.LoadReportCodec;
 import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.placement.load.LoadTable;
+import io.elastickv.embedded.internal.placement.load.MemoryReport;
+import io.elastickv.embedded.internal.placement.load.MemoryTable;
 import io.elastickv.embedded.internal.placement.plan.Loads;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
@@ -29,6 +32,9 @@ final class Reports {
     /** RPC method: a report; the answer is empty. */
     static final int METHOD_REPORT = 27;
 
+    /** RPC method: a {@link MemoryReport}; the answer is empty. */
+    static final int METHOD_MEMORY = 28;
+
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
     private static final byte[] NOTHING = {};
 
@@ -37,22 +43,34 @@ final class Reports {
     private final NodeRpc rpc;
     private final LongSupplier wallMillis;
     private final @Nullable LoadReporter reporter;
+    private final @Nullable MemoryReservations reservations;
     private final LoadTable book;
+    private final MemoryTable memory = new MemoryTable();
 
-    /** @param reporter null if the node stores nothing */
+    /** {@code reporter} and {@code reservations} are null if the node stores nothing. */
     Reports(
             String self,
             Router router,
             NodeRpc rpc,
             LongSupplier wallMillis,
             @Nullable LoadReporter reporter,
+            @Nullable MemoryReservations reservations,
             LoadTable book) {
         this.self = self;
         this.router = router;
         this.rpc = rpc;
         this.wallMillis = wallMillis;
         this.reporter = reporter;
+        this.reservations = reservations;
         this.book = book;
+        rpc.register(METHOD_MEMORY, (from, payload, responder) -> {
+            try {
+                memory.put(from, MemoryReport.decode(payload), wallMillis.getAsLong());
+            } catch (IllegalArgumentException e) {
+                LOG.warn("node {}: the memory report of node {} cannot be read: {}", self, from, e.getMessage());
+            }
+            responder.reply(NOTHING);
+        });
         rpc.register(METHOD_REPORT, (from, payload, responder) -> {
             byte[] bytes = new byte[payload.remaining()];
             payload.get(bytes);
@@ -77,15 +95,22 @@ final class Reports {
     void report() {
         ShardRoute route = router.route(Catalog.GROUP);
         String leader = route == null ? null : route.leader();
-        if (reporter == null || leader == null) {
+        if (reporter == null || reservations == null || leader == null) {
             return;
         }
         LoadReport report = reporter.report(wallMillis.getAsLong());
+        MemoryReport memoryReport = reservations.report();
         if (leader.equals(self)) {
+            memory.put(self, memoryReport, wallMillis.getAsLong());
             book.heard(report, wallMillis.getAsLong());
             return;
         }
-        rpc.call(leader, METHOD_REPORT, LoadReportCodec.encode(report), TIMEOUT_NANOS, new RpcCallback() {
+        send(leader, METHOD_MEMORY, memoryReport.encode());
+        send(leader, METHOD_REPORT, LoadReportCodec.encode(report));
+    }
+
+    private void send(String leader, int method, byte[] report) {
+        rpc.call(leader, method, report, TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 // It has it.
@@ -114,7 +139,8 @@ final class Reports {
     }
 
     Loads loads() {
-        return book.loads(wallMillis.getAsLong());
+        long now = wallMillis.getAsLong();
+        return book.loads(now).with(memory.view(book.shards(now).values(), now));
     }
 
     /** Operations per second of the nodes that reported a moment ago, by name. */

@@ -17,4 +17,7 @@ public interface EventSink {
 
     /** Something else was decided, in a sentence: about a node or a setting. */
     void decided(String what);
+
+    /** Reports a lasting problem that needs an operator. The driver limits how often it repeats a warning. */
+    default void warned(String problem) {}
 }

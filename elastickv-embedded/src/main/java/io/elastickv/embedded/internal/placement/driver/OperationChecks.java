@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.plan.Descriptions;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.Operation;
+import io.elastickv.embedded.internal.placement.plan.Planner;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
 import java.util.Map;
@@ -56,6 +57,14 @@ final class OperationChecks {
             replicas(shard, operation);
         }
         busy.addAll(operation.groups());
+    }
+
+    /** Admits an operator's request, for which the planner has not checked that the nodes have enough memory. */
+    void admitRequested(Operation operation, Observations observations) throws RefusedException {
+        admit(operation);
+        Views views = new Views(scene, observations.sizes());
+        String shortage = Planner.checkMemory(operation, views.shards(), observations.loads(), scene.now());
+        require(shortage == null, operation.description() + " is refused because " + shortage);
     }
 
     private CatalogShard shard(int id, long epoch) throws RefusedException {

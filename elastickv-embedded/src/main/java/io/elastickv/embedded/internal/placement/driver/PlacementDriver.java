@@ -42,6 +42,7 @@ public final class PlacementDriver {
     private final Supplier<CatalogState> initial;
     private final DriverSettings settings;
     private final Stepping stepping;
+    private final MemoryWarnings warnings;
 
     private CatalogState state = CatalogState.EMPTY;
     private Tenure tenure = new Tenure(CatalogState.EMPTY, 0);
@@ -70,6 +71,7 @@ public final class PlacementDriver {
         this.initial = initial;
         this.settings = settings;
         this.stepping = new Stepping(executor);
+        this.warnings = new MemoryWarnings(events);
     }
 
     /** Forgets all: for a node that has ceased to lead the catalog, or begins to. */
@@ -160,7 +162,7 @@ public final class PlacementDriver {
             id = requests.known(request);
             if (id == 0) {
                 Operation operation = requests.operation(request);
-                new OperationChecks(scene).admit(operation);
+                new OperationChecks(scene).admitRequested(operation, observations);
                 id = begin(operation, "it was asked for", CatalogOperation.OPERATOR, edit, changes, now);
             }
         }
@@ -300,7 +302,9 @@ public final class PlacementDriver {
         Scene scene = scene(now);
         Views views = new Views(scene, observations.sizes());
         List<Plan.Step> steps = new ArrayList<>(planForSelf(views, now).operations());
-        steps.addAll(Planner.plan(views.shards(), observations.loads(), now).operations());
+        Plan plan = Planner.plan(views.shards(), observations.loads(), now);
+        warnings.review(plan, now);
+        steps.addAll(plan.operations());
         CatalogEdit edit = state.edit();
         Changes changes = new Changes();
         OperationChecks checks = new OperationChecks(scene);

@@ -102,6 +102,11 @@ final class MergeRule {
         int follows = leftIsLarger ? right : left;
         if (!shards.haveSameReplicas(left, right)) {
             follow(stays, follows);
+            return;
+        }
+        String shortage = round.memory.shortageInMerge(left, right);
+        if (shortage != null) {
+            round.leave(RULE, left, Plan.NotDone.NO_MEMORY + shortage);
         } else if (shards.leader[left] != shards.leader[right]) {
             followLeader(stays, follows);
         } else if (round.roomFor(RULE, left)) {
@@ -154,7 +159,7 @@ final class MergeRule {
                 boolean better = from == NodeTable.UNKNOWN || from == shards.leader[follows];
                 if (better
                         && !shards.isOn(stays, here)
-                        && targets.fits(follows, there, size)
+                        && targets.fitsAmply(follows, there, size)
                         && targets.keepsZones(follows, here, there)) { // or the zones' rule would take it back
                     from = here;
                     to = there;

@@ -33,7 +33,16 @@ public record Plan(List<Step> operations, List<NotDone> notDone, String summary)
      * @param reason why it was not done
      * @param count how many others, including this one, were not done for the same reason
      */
-    public record NotDone(Rule rule, String subject, String reason, int count) {}
+    public record NotDone(Rule rule, String subject, String reason, int count) {
+
+        /** The beginning of every reason that is a shortage of memory. */
+        static final String NO_MEMORY = "there is not enough free memory: ";
+
+        /** Returns whether the reason is a shortage of memory, which usually needs an operator's attention. */
+        public boolean lacksMemory() {
+            return reason.startsWith(NO_MEMORY);
+        }
+    }
 
     /** The plan as text, a line for each operation and each thing not done. */
     public String describe() {

@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.placement.plan;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Decides what is to be done to the placement: a pure function of the catalog, the loads and the time. See the package
  * for the rules. It keeps nothing between calls, so any node can go on where another one stopped, and thousands of
@@ -30,5 +32,29 @@ public final class Planner {
         ReplicaBalance.apply(round, targets);
         new UndoSplitRule(round).apply();
         return round.toPlan();
+    }
+
+    /**
+     * Checks an operation that an operator has asked for against the free memory of the nodes that would receive data.
+     *
+     * @return the reason why the operation does not fit, or null if it fits
+     */
+    public static @Nullable String checkMemory(Operation operation, CatalogView catalog, Loads loads, long nowMillis) {
+        Round round = new Round(catalog, loads, nowMillis);
+        int shard = operation instanceof Operation.OfShard of ? round.shards.indexOf(of.shard()) : -1;
+        String shortage = null;
+        if (shard >= 0 && operation instanceof Operation.MergeShards merge) {
+            int right = round.shards.indexOf(merge.right());
+            shortage = right < 0 ? null : round.memory.shortageInMerge(shard, right);
+        } else if (shard >= 0 && operation instanceof Operation.OfReplicas change) {
+            String target = change.adds();
+            int node = target == null ? NodeTable.UNKNOWN : round.nodes.indexOf(target);
+            if (node != NodeTable.UNKNOWN
+                    && !round.shards.isOn(shard, node)
+                    && !round.memory.fits(shard, node, MemoryRoom.Margin.NONE)) {
+                shortage = round.memory.describeShortage(shard, node);
+            }
+        }
+        return shortage == null ? null : Plan.NotDone.NO_MEMORY + shortage;
     }
 }

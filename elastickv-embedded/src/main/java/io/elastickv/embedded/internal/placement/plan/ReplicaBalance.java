@@ -208,7 +208,7 @@ final class ReplicaBalance {
     }
 
     private boolean isPossible(int shard, int from, int to) {
-        return targets.fits(shard, to, shards.state(shard).sizeBytes())
+        return targets.fitsAmply(shard, to, shards.state(shard).sizeBytes())
                 && round.ledger.roomInto(to)
                 && targets.keepsZones(shard, from, to)
                 && (byLoad || !round.loaded || sparesLoad(shard, from, to));

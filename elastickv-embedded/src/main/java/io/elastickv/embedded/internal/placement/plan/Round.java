@@ -21,6 +21,7 @@ final class Round {
     final NodeTable nodes;
     final ShardTable shards;
     final Ledger ledger;
+    final MemoryLedger memory;
     /** The operations that are under way. */
     final List<RunningOperation> running;
     /** Mean load of an active node. */
@@ -40,6 +41,7 @@ final class Round {
         this.nodes = new NodeTable(catalog.nodes(), settings, now);
         this.shards = new ShardTable(catalog, loads, nodes);
         this.ledger = new Ledger(settings.budgets(), nodes.size);
+        this.memory = new MemoryLedger(loads.memory(), nodes, shards);
         for (RunningOperation operation : catalog.running()) {
             expect(operation.operation());
         }
@@ -74,10 +76,11 @@ final class Round {
 
     /** Notes that something was not done. */
     void leave(Rule rule, String subject, String reason) {
-        String kind = rule + reason;
+        // Shortages of memory differ only in their figures, and must not crowd out the other reasons.
+        String kind = rule + (reason.startsWith(Plan.NotDone.NO_MEMORY) ? Plan.NotDone.NO_MEMORY : reason);
         Plan.NotDone earlier = notDone.get(kind);
         if (earlier != null) {
-            notDone.put(kind, new Plan.NotDone(rule, earlier.subject(), reason, earlier.count() + 1));
+            notDone.put(kind, new Plan.NotDone(rule, earlier.subject(), earlier.reason(), earlier.count() + 1));
         } else if (notDone.size() < KINDS_OF_NOT_DONE) {
             notDone.put(kind, new Plan.NotDone(rule, subject, reason, 1));
         }
@@ -240,6 +243,7 @@ final class Round {
                 int right = shards.indexOf(merge.right());
                 if (right >= 0) {
                     shards.busy[right] = true;
+                    memory.takeMerge(shard, right);
                 }
             }
         }
@@ -250,6 +254,7 @@ final class Round {
         ledger.takeMove(shards.leader[shard], to, size);
         if (to != NodeTable.UNKNOWN && !shards.isOn(shard, to)) {
             nodes.replicas[to]++;
+            memory.takeReplica(shard, to);
             nodes.carry(to, shards.replicaCost[shard], shards.steadiness[shard]);
             if (nodes.freeBytes[to] != Long.MAX_VALUE) {
                 nodes.freeBytes[to] -= size;

@@ -123,7 +123,7 @@ final class SplitRule {
         for (int n = 0; n < nodes.size; n++) {
             if (n != node
                     && round.shortage.leavesRoomOn(n)
-                    && targets.fits(shard, n, shards.state(shard).sizeBytes())
+                    && targets.fitsAmply(shard, n, shards.state(shard).sizeBytes())
                     && targets.keepsZones(shard, node, n)
                     && nodes.load[n] + shards.costOn(shard, node) <= limit) {
                 return false;

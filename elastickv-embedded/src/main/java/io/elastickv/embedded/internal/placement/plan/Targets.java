@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.placement.plan;
 
+import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Margin;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses the node for a replica: by zone first, then by the least load. */
@@ -41,6 +42,11 @@ final class Targets {
             }
         }
         if (bestZone == Integer.MAX_VALUE) {
+            for (int n = 0; n < nodes.size; n++) {
+                if (nodes.active[n] && !shards.isOn(shard, n) && !round.memory.fits(shard, n, Margin.NONE)) {
+                    return Plan.NotDone.NO_MEMORY + round.memory.describeShortage(shard, n);
+                }
+            }
             return "no other node can take a replica: " + nodes.activeCount + " of " + nodes.size
                     + " nodes are active, the replication factor is " + round.settings.replicationFactor();
         }
@@ -78,7 +84,15 @@ final class Targets {
     /** Whether a node may be given a replica of the shard at all. */
     boolean fits(int shard, int node, long size) {
         // Twice: the next checkpoint is written before the one that was fetched is deleted.
-        return nodes.hostable[node] && nodes.freeBytes[node] / 2 >= size && !shards.isOn(shard, node);
+        return nodes.hostable[node]
+                && nodes.freeBytes[node] / 2 >= size
+                && !shards.isOn(shard, node)
+                && round.memory.fits(shard, node, Margin.NONE);
+    }
+
+    /** Returns whether a node may be given a replica in an optional move, which must leave it memory to spare. */
+    boolean fitsAmply(int shard, int node, long size) {
+        return fits(shard, node, size) && round.memory.fits(shard, node, Margin.AMPLE);
     }
 
     /** How many replicas of the shard are in a zone, without the one on {@code leaving}. */

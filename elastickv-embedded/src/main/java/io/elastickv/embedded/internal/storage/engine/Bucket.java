@@ -90,6 +90,9 @@ public interface Bucket {
     /** Undoes {@link #pin}; frees the pieces if the value is gone. For the writer. */
     void unpin(LargeValue large);
 
+    /** Returns the approximate total length of the keys and values. Any thread may call this, even after closing. */
+    long dataBytes();
+
     /** Memory outside the heap, reserved (not all of it resident). */
     long offHeapBytes();
 

@@ -209,6 +209,12 @@ final class ChronicleBucket implements Bucket {
     }
 
     @Override
+    public long dataBytes() {
+        ChronicleGenerations large = pieces;
+        return entries.dataBytes() + (large == null ? 0 : large.dataBytes());
+    }
+
+    @Override
     public long offHeapBytes() {
         ChronicleGenerations large = pieces;
         return entries.offHeapBytes() + (large == null ? 0 : large.offHeapBytes());

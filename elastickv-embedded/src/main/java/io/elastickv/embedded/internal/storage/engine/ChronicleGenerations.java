@@ -294,6 +294,10 @@ final class ChronicleGenerations {
         return new Cursor();
     }
 
+    long dataBytes() {
+        return account.bytes();
+    }
+
     long offHeapBytes() {
         long sum = 0;
         for (Generation generation : generations) {

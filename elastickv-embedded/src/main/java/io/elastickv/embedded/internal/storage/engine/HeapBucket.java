@@ -108,6 +108,11 @@ final class HeapBucket implements Bucket {
     }
 
     @Override
+    public long dataBytes() {
+        return Math.max(0, account.bytes() - (long) ENTRY_OVERHEAD_BYTES * entries.size());
+    }
+
+    @Override
     public long offHeapBytes() {
         return 0;
     }

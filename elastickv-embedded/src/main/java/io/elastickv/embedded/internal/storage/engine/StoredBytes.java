@@ -23,6 +23,10 @@ public final class StoredBytes {
             bytes.addAndGet(change);
         }
 
+        public long bytes() {
+            return bytes.get();
+        }
+
         void clear() {
             bytes.set(0);
         }

@@ -35,6 +35,7 @@ final class DriverRig {
     final List<CatalogOperation> begun = new ArrayList<>();
     final List<PastOperation> ended = new ArrayList<>();
     final List<String> decided = new ArrayList<>();
+    final List<String> warnings = new ArrayList<>();
     final DriverSettings settings;
     PlacementDriver driver;
 
@@ -74,6 +75,11 @@ final class DriverRig {
             @Override
             public void decided(String what) {
                 decided.add(what);
+            }
+
+            @Override
+            public void warned(String problem) {
+                warnings.add(problem);
             }
         };
         return new PlacementDriver(

@@ -18,11 +18,13 @@ final class PlanChecker {
     private final Map<Integer, ShardState> shards = new HashMap<>();
     private final Map<String, Integer> in = new HashMap<>();
     private final Map<String, Integer> out = new HashMap<>();
+    private final MemoryView memory;
     private int moves;
     private int operations;
     private long bytes;
 
-    private PlanChecker(CatalogView catalog, long now) {
+    private PlanChecker(CatalogView catalog, MemoryView memory, long now) {
+        this.memory = memory;
         this.catalog = catalog;
         this.now = now;
         catalog.nodes().forEach(node -> nodes.put(node.name(), node));
@@ -31,8 +33,13 @@ final class PlanChecker {
 
     /** Fails if a plan breaks a rule of placement, of safety or of the budgets. */
     static void check(CatalogView catalog, Plan plan, long now) {
+        check(catalog, MemoryView.UNKNOWN, plan, now);
+    }
+
+    /** Checks a plan for nodes with limited memory, which may be passed over although their zone is the best. */
+    static void check(CatalogView catalog, MemoryView memory, Plan plan, long now) {
         if (!plan.operations().isEmpty()) {
-            new PlanChecker(catalog, now).check(plan);
+            new PlanChecker(catalog, memory, now).check(plan);
         }
     }
 
@@ -177,6 +184,7 @@ final class PlanChecker {
                     && node.lifecycle() == NodeState.Lifecycle.ACTIVE
                     && now - node.refusedMillis()
                             >= catalog.settings().cooldowns().failureMillis()
+                    && !memory.nodes().containsKey(node.name())
                     && shard.replicaOn(node.name()) == null) {
                 assertThat(chosen).as("zone of " + to).isLessThanOrEqualTo(inZone(shard, node.zone(), without));
             }

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * A cluster in virtual time that does what the planner says: operations take time and fail, nodes die and come back,
@@ -63,6 +64,9 @@ final class SimulatedCluster {
     final Set<String> silent = new HashSet<>();
     /** Nodes that have said nothing yet. */
     final Set<String> unheard = new HashSet<>();
+
+    /** Supplies the nodes' memory reports for each plan. */
+    Supplier<MemoryView> memory = () -> MemoryView.UNKNOWN;
 
     long bytesPerSecond = 64 << 20;
     long bytesMoved;
@@ -152,7 +156,7 @@ final class SimulatedCluster {
         long start = System.nanoTime();
         Plan plan = Planner.plan(view, loads, now);
         planNanos = System.nanoTime() - start;
-        PlanChecker.check(view, plan, now);
+        PlanChecker.check(view, loads.memory(), plan, now);
         last = plan;
         for (Plan.Step step : plan.operations()) {
             start(step.operation());
@@ -243,7 +247,7 @@ final class SimulatedCluster {
                             List.of(),
                             coldSince.getOrDefault(shard.id(), ShardLoad.NOT_COLD)));
         }
-        return new Loads(loads, use());
+        return new Loads(loads, use(), memory.get());
     }
 
     /** Which part of its processors is in use on each node, as it says. */

@@ -1,0 +1,57 @@
+package io.elastickv.embedded.internal.node.control;
+
+import io.elastickv.embedded.internal.common.GroupName;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Remembers for a short time that a node had no memory for a replica, so that the shard's leader can pass the refusal
+ * on and does not ask again at once. Thread-safe.
+ */
+final class MemoryRefusals {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MemoryRefusals.class);
+    private static final long VALID_NANOS = 2_000_000_000L;
+    private static final long WARNING_INTERVAL_NANOS = 60_000_000_000L;
+
+    private record Target(int shard, String node) {}
+
+    private record Refusal(String reason, long atNanos) {}
+
+    private final String self;
+    private final Map<Target, Refusal> refusals = new HashMap<>();
+    private @Nullable Long warnedNanos;
+
+    MemoryRefusals(String self) {
+        this.self = self;
+    }
+
+    /**
+     * Records a refusal.
+     *
+     * @param restores whether the replica replaces one that the node has lost. Nobody requested such a replica, so the
+     *     refusal is logged instead of being returned
+     */
+    synchronized void add(int shard, String node, String reason, boolean restores, long nowNanos) {
+        refusals.values().removeIf(refusal -> nowNanos - refusal.atNanos >= VALID_NANOS);
+        refusals.put(new Target(shard, node), new Refusal(reason, nowNanos));
+        if (restores && (warnedNanos == null || nowNanos - warnedNanos >= WARNING_INTERVAL_NANOS)) {
+            warnedNanos = nowNanos;
+            LOG.warn(
+                    "node {}: {} stays under-replicated because {}. Give that node more memory or delete data. The"
+                            + " replica is rebuilt as soon as there is room",
+                    self,
+                    GroupName.of(shard),
+                    reason);
+        }
+    }
+
+    /** Returns the reason if the node has just refused a replica of the shard, or null. */
+    synchronized @Nullable String recent(int shard, String node, long nowNanos) {
+        Refusal refusal = refusals.get(new Target(shard, node));
+        return refusal == null || nowNanos - refusal.atNanos >= VALID_NANOS ? null : refusal.reason;
+    }
+}

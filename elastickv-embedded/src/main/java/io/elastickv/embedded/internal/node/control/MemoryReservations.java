@@ -1,0 +1,187 @@
+package io.elastickv.embedded.internal.node.control;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.load.MemoryReport;
+import io.elastickv.embedded.internal.placement.plan.Footprint;
+import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
+import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Margin;
+import io.elastickv.embedded.internal.raft.ReplicaStatus;
+import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reserves memory for new replicas. Before a shard's leader creates a replica on a node, the leader asks that node to
+ * reserve the replica's footprint. The receiving node decides from its current figures, so the check also covers
+ * replicas that the planner did not choose, or chose from outdated reports. A reservation shrinks as the data arrives,
+ * and ends when the replica is complete or gone. Thread-safe.
+ *
+ * <pre>
+ * reserve: shard i32 | restores u8 | footprint as in {@link MemoryReport}
+ * answer:  text of the refusal, empty if the memory is reserved
+ * </pre>
+ */
+public final class MemoryReservations implements ReplicaChanges.Admission {
+
+    /** RPC method: reserve memory for a replica. */
+    static final int METHOD_RESERVE = 22;
+
+    private static final long TIMEOUT_NANOS = 5_000_000_000L;
+
+    /** How long a reservation waits for its replica to be created. */
+    private static final long UNUSED_NANOS = 10_000_000_000L;
+
+    /** A replica with more committed entries left to apply is still catching up. */
+    private static final long MAX_UNAPPLIED_ENTRIES = 1_000;
+
+    private record Request(int shard, boolean restores, Footprint footprint) {}
+
+    private record Reservation(Footprint footprint, long sinceNanos) {}
+
+    private final String self;
+    private final Map<Integer, ShardHost> hosts;
+    private final Supplier<MemoryRoom> room;
+    private final ReplicaChanges.Calls calls;
+    private final LongSupplier nanos;
+    private final ReplicaFootprints footprints;
+    private final Map<Integer, Reservation> reservations = new HashMap<>();
+
+    /**
+     * Creates the reservations of a node that stores data.
+     *
+     * @param hosts the node's open replicas by group
+     * @param room measures the node's free memory
+     * @param requestCheckpoint asks for a checkpoint of the given group
+     */
+    public MemoryReservations(
+            String self,
+            Map<Integer, ShardHost> hosts,
+            Supplier<MemoryRoom> room,
+            IntConsumer requestCheckpoint,
+            ReplicaChanges.Calls calls,
+            LongSupplier nanos) {
+        this.self = self;
+        this.hosts = hosts;
+        this.room = room;
+        this.calls = calls;
+        this.nanos = nanos;
+        this.footprints = new ReplicaFootprints(requestCheckpoint);
+    }
+
+    /** Starts answering requests. They run on {@code executor}, because measuring the process reads a file. */
+    public void register(NodeRpc rpc, Executor executor) {
+        rpc.register(METHOD_RESERVE, (from, payload, responder) -> {
+            Request request = ByteReader.decodeNext(
+                    "a request for memory",
+                    payload,
+                    in -> new Request(in.getInt(), in.getBoolean(), MemoryReport.readFootprint(in)));
+            executor.execute(() -> {
+                String refusal = reserve(request.shard, request.restores, request.footprint);
+                responder.reply(ByteWriter.encode(out -> out.putText(refusal == null ? "" : refusal)));
+            });
+        });
+    }
+
+    @Override
+    public void request(ShardHost leader, String node, boolean restores, Consumer<Answer> outcome) {
+        int shard = leader.group().groupId();
+        if (shard == Catalog.GROUP) {
+            outcome.accept(Answer.DONE); // The catalog is tiny, and every other repair depends on it.
+            return;
+        }
+        Footprint footprint = footprints.peak(leader);
+        byte[] request = ByteWriter.encode(
+                out -> MemoryReport.write(footprint, out.putInt(shard).putBoolean(restores)));
+        calls.call(node, METHOD_RESERVE, request, TIMEOUT_NANOS, new RpcCallback() {
+            @Override
+            public void success(ByteBuffer answer) {
+                outcome.accept(decodeAnswer(node, answer));
+            }
+
+            @Override
+            public void failure(RpcFailure failure) {
+                // A node of an earlier release does not know the method, and takes any replica.
+                outcome.accept(
+                        failure == RpcFailure.NOT_SENT
+                                ? Answer.DONE
+                                : Answer.later("node " + node + " does not answer"));
+            }
+        });
+    }
+
+    private static Answer decodeAnswer(String node, ByteBuffer answer) {
+        try {
+            String refusal = ByteReader.decodeNext("an answer about memory", answer, ByteReader::getText);
+            return refusal.isEmpty() ? Answer.DONE : Answer.refused(refusal);
+        } catch (IllegalArgumentException e) {
+            return Answer.later("the answer of node " + node + " cannot be read: " + e.getMessage());
+        }
+    }
+
+    /** Reserves memory for a replica. Returns the reason for a refusal, or null. Repeating a request is harmless. */
+    synchronized @Nullable String reserve(int shard, boolean restores, Footprint footprint) {
+        reservations.remove(shard);
+        MemoryRoom left = unreserved();
+        Footprint missing = missing(shard, footprint);
+        if (!left.fits(missing, restores ? Margin.OVERDRAFT : Margin.NONE)) {
+            return "there is not enough free memory: node " + self + " " + left.describeShortage(missing);
+        }
+        reservations.put(shard, new Reservation(footprint, nanos.getAsLong()));
+        return null;
+    }
+
+    /** Samples the replicas and returns the node's report. To be called about once a second. */
+    public synchronized MemoryReport report() {
+        MemoryRoom left = unreserved();
+        Map<Integer, Footprint> complete = new HashMap<>();
+        hosts.forEach((shard, host) -> {
+            if (shard != Catalog.GROUP && isComplete(host)) {
+                complete.put(shard, footprints.peak(host));
+                footprints.checkpointIfShrunk(host, left);
+            }
+        });
+        return new MemoryReport(left, complete, reservations.keySet());
+    }
+
+    private MemoryRoom unreserved() {
+        reservations.entrySet().removeIf(entry -> {
+            ShardHost host = hosts.get(entry.getKey());
+            return host == null ? nanos.getAsLong() - entry.getValue().sinceNanos > UNUSED_NANOS : isComplete(host);
+        });
+        // The process is measured last, so data that arrives meanwhile counts twice rather than not at all.
+        List<Footprint> expected = new ArrayList<>();
+        reservations.forEach((shard, reservation) -> expected.add(missing(shard, reservation.footprint)));
+        MemoryRoom left = room.get();
+        for (Footprint footprint : expected) {
+            left = left.minus(footprint);
+        }
+        return left;
+    }
+
+    private Footprint missing(int shard, Footprint footprint) {
+        ShardHost host = hosts.get(shard);
+        return host == null ? footprint : footprint.beyond(ReplicaFootprints.current(host));
+    }
+
+    private static boolean isComplete(ShardHost host) {
+        ReplicaStatus status = host.group().status();
+        return !status.stateLost()
+                && status.committedConfiguration().isVoter(host.member())
+                && status.commitIndex() - status.appliedIndex() <= MAX_UNAPPLIED_ENTRIES;
+    }
+}

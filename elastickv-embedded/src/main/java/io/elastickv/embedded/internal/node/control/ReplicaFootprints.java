@@ -1,0 +1,76 @@
+package io.elastickv.embedded.internal.node.control;
+
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.plan.Footprint;
+import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
+import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.ReplicaStatus;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.function.IntConsumer;
+
+/**
+ * Estimates the most data that a copy of each local replica would hold while it catches up.
+ *
+ * <p>A new replica loads the newest checkpoint and replays the log after it, or replays the whole log if that has never
+ * been compacted. The copy therefore passes through earlier states, which are larger than the current state if data was
+ * deleted. This class remembers the largest of those states, and asks for a checkpoint when a replica has shrunk so
+ * much that the old states would keep it from being copied. Thread-safe.
+ */
+final class ReplicaFootprints {
+
+    /** The bytes of an entry in a checkpoint beyond its key and value. */
+    private static final long CHECKPOINT_ENTRY_BYTES = 24;
+
+    // A checkpoint is worth its cost if the deleted data is large compared with both the replica and the node.
+    private static final double SHRINKAGE_OF_REPLICA = 0.25;
+    private static final double SHRINKAGE_OF_NODE = 0.02;
+
+    /** The largest footprint since the log entry with the given index. */
+    private record Peak(long sinceIndex, Footprint footprint) {}
+
+    private final IntConsumer requestCheckpoint;
+    private final Map<ShardHost, Peak> peaks = new WeakHashMap<>();
+
+    ReplicaFootprints(IntConsumer requestCheckpoint) {
+        this.requestCheckpoint = requestCheckpoint;
+    }
+
+    /** Returns the data that a replica holds at this moment. */
+    static Footprint current(ShardHost host) {
+        ShardStore store = host.stateMachine().store();
+        return new Footprint(store.size(), Math.max(0, store.dataBytes()), Math.max(0, store.indexBytes()));
+    }
+
+    /** Samples a replica and returns the most data that a copy would hold. */
+    synchronized Footprint peak(ShardHost host) {
+        ReplicaStatus status = host.group().status();
+        Footprint footprint = current(host);
+        long sinceIndex = 0;
+        if (!status.checkpoints().isEmpty()) {
+            Snapshot newest = status.checkpoints().get(0);
+            long dataBytes = newest.bytes() - CHECKPOINT_ENTRY_BYTES * newest.keys();
+            footprint = footprint.max(new Footprint(newest.keys(), dataBytes, 0));
+            sinceIndex = status.firstIndex() > 1 ? newest.index() : 0;
+        }
+        Peak before = peaks.get(host);
+        if (before != null && before.sinceIndex == sinceIndex) {
+            footprint = footprint.max(before.footprint);
+        }
+        peaks.put(host, new Peak(sinceIndex, footprint));
+        return footprint;
+    }
+
+    /** Asks for a checkpoint if the replica is much smaller than its peak. */
+    void checkpointIfShrunk(ShardHost host, MemoryRoom room) {
+        ReplicaStatus status = host.group().status();
+        double current = room.shareOf(current(host));
+        double shrinkage = room.shareOf(peak(host)) - current;
+        boolean changed =
+                status.checkpoints().isEmpty() || status.checkpoints().get(0).index() < status.appliedIndex();
+        if (changed && shrinkage > Math.max(SHRINKAGE_OF_REPLICA * current, SHRINKAGE_OF_NODE)) {
+            requestCheckpoint.accept(host.group().groupId());
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package io.elastickv.embedded.internal.placement.load;
+
+import io.elastickv.embedded.internal.placement.plan.Footprint;
+import io.elastickv.embedded.internal.placement.plan.MemoryView;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/** The latest memory report of each node, kept on the node that leads the catalog. Thread-safe. */
+public final class MemoryTable {
+
+    /** A typical size of a key in the index, for shards whose replicas do not report a footprint. */
+    private static final long ASSUMED_INDEX_BYTES = 100;
+
+    private record Received(MemoryReport report, long atMillis) {}
+
+    private final Map<String, Received> byNode = new HashMap<>();
+
+    /** Records a node's report. */
+    public synchronized void put(String node, MemoryReport report, long nowMillis) {
+        byNode.put(node, new Received(report, nowMillis));
+    }
+
+    /**
+     * Returns the planner's view of the recent reports.
+     *
+     * @param loads the statistics from the load reports, which stand in for the footprint of a shard whose replicas are
+     *     all on nodes of an earlier release
+     */
+    public synchronized MemoryView view(Collection<ShardLoadStats> loads, long nowMillis) {
+        byNode.values().removeIf(received -> nowMillis - received.atMillis > LoadTable.SILENT_MILLIS);
+        Map<String, MemoryView.Node> nodes = new HashMap<>();
+        Map<Integer, Footprint> footprints = new HashMap<>();
+        byNode.forEach((node, received) -> {
+            MemoryReport report = received.report;
+            Set<Integer> counted = new HashSet<>(report.reserved());
+            counted.addAll(report.replicas().keySet());
+            nodes.put(node, new MemoryView.Node(report.room(), counted));
+            report.replicas().forEach((shard, footprint) -> footprints.merge(shard, footprint, Footprint::max));
+        });
+        for (ShardLoadStats shard : loads) {
+            footprints.putIfAbsent(
+                    shard.shard(),
+                    new Footprint(shard.entries(), shard.sizeBytes(), ASSUMED_INDEX_BYTES * shard.entries()));
+        }
+        return new MemoryView(nodes, footprints);
+    }
+}

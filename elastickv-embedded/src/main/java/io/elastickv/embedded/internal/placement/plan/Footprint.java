@@ -1,0 +1,31 @@
+package io.elastickv.embedded.internal.placement.plan;
+
+/**
+ * The amount of data in a replica, in terms that do not depend on the storage engine. {@link MemoryRoom} converts a
+ * footprint to the memory that a particular node would need.
+ *
+ * @param entries the number of entries
+ * @param dataBytes the total length of the keys and values
+ * @param indexBytes the size of the key index, which both engines keep on the heap
+ */
+public record Footprint(long entries, long dataBytes, long indexBytes) {
+
+    /** The footprint of an empty replica. */
+    public static final Footprint NONE = new Footprint(0, 0, 0);
+
+    /** Returns the component-wise maximum of the two footprints. */
+    public Footprint max(Footprint other) {
+        return new Footprint(
+                Math.max(entries, other.entries),
+                Math.max(dataBytes, other.dataBytes),
+                Math.max(indexBytes, other.indexBytes));
+    }
+
+    /** Returns the part of this footprint that exceeds {@code other}. */
+    public Footprint beyond(Footprint other) {
+        return new Footprint(
+                Math.max(0, entries - other.entries),
+                Math.max(0, dataBytes - other.dataBytes),
+                Math.max(0, indexBytes - other.indexBytes));
+    }
+}

@@ -1,0 +1,97 @@
+package io.elastickv.embedded.internal.placement.plan;
+
+import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Margin;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the memory that each node has left once all running and planned operations have delivered their data.
+ *
+ * <p>A node's report names the shards that it accounts for. Every other replica that the node has or is about to get is
+ * subtracted here, so a transfer counts exactly once, however old the report is. Memory that an operation will release
+ * is not counted before the node reports it as free.
+ */
+final class MemoryLedger {
+
+    /** A merge moves its data in pieces, and the largest piece is below this fraction of a heap's data limit. */
+    private static final int PIECE_DIVISOR = 8;
+
+    private static final MemoryView.Node UNREPORTED = new MemoryView.Node(MemoryRoom.UNKNOWN, Set.of());
+
+    private final NodeTable nodes;
+    private final ShardTable shards;
+    private final MemoryView.Node[] reported;
+    private final MemoryRoom[] rooms;
+    private final Footprint[] footprints;
+
+    MemoryLedger(MemoryView view, NodeTable nodes, ShardTable shards) {
+        this.nodes = nodes;
+        this.shards = shards;
+        this.reported = new MemoryView.Node[nodes.size];
+        this.rooms = new MemoryRoom[nodes.size];
+        this.footprints = new Footprint[shards.size];
+        for (int s = 0; s < shards.size; s++) {
+            footprints[s] = view.footprints().getOrDefault(shards.state(s).id(), Footprint.NONE);
+        }
+        for (int n = 0; n < nodes.size; n++) {
+            reported[n] = view.nodes().getOrDefault(nodes.name(n), UNREPORTED);
+            rooms[n] = reported[n].room();
+            for (int i = 0; i < shards.countOn(n); i++) {
+                takeReplica(shards.on(n, i), n);
+            }
+        }
+    }
+
+    /** Accounts for a replica on a node, unless the node's report already does. */
+    void takeReplica(int shard, int node) {
+        if (!reported[node].counted().contains(shards.state(shard).id())) {
+            rooms[node] = rooms[node].minus(footprints[shard]);
+        }
+    }
+
+    /** Accounts for the data that the replicas of {@code left} receive in a merge. */
+    void takeMerge(int left, int right) {
+        for (int i = 0; i < shards.replicaCount(left); i++) {
+            int node = shards.node(left, i);
+            if (node != NodeTable.UNKNOWN) {
+                rooms[node] = rooms[node].minus(growthInMerge(right, node));
+            }
+        }
+    }
+
+    boolean fits(int shard, int node, Margin margin) {
+        return rooms[node].fits(footprints[shard], margin);
+    }
+
+    /** Describes the shortage of a node on which the shard does not fit. */
+    String describeShortage(int shard, int node) {
+        return "node " + nodes.name(node) + " " + rooms[node].describeShortage(footprints[shard]);
+    }
+
+    /** Describes the shortage of a node that prevents a merge, or returns null if all nodes have room. */
+    @Nullable
+    String shortageInMerge(int left, int right) {
+        if (footprints[right].equals(Footprint.NONE)) {
+            return null;
+        }
+        for (int i = 0; i < shards.replicaCount(left); i++) {
+            int node = shards.node(left, i);
+            if (node != NodeTable.UNKNOWN && !rooms[node].fits(growthInMerge(right, node), Margin.NONE)) {
+                return "node " + nodes.name(node) + " " + rooms[node].describeShortage(growthInMerge(right, node));
+            }
+        }
+        return null;
+    }
+
+    /**
+     * A heap releases each piece of the right shard as soon as the piece has moved. An off-heap map keeps its memory
+     * until the right shard is deleted, so the node briefly holds the data twice.
+     */
+    private Footprint growthInMerge(int right, int node) {
+        Footprint whole = footprints[right];
+        MemoryRoom room = rooms[node];
+        return room.offHeap() || !shards.isOn(right, node)
+                ? whole
+                : new Footprint(0, Math.min(whole.dataBytes(), room.heap().limitBytes() / PIECE_DIVISOR), 0);
+    }
+}
