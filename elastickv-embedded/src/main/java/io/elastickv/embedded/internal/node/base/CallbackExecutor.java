@@ -9,10 +9,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the application's code on the executor that it has chosen, and what that does not run on threads of the node:
- * what it refuses because it is full or shut down, and what it drops when it ends. The executor is the application's
- * code, too: it may make whoever gives it work wait for room, or run the work at once. So it is only ever called on
- * threads that may block, never on an event loop, for which the work may be waiting. Thread-safe.
+ * Runs the application's callbacks on the executor that the application supplied. A task runs on a thread of the node
+ * instead if that executor rejects the task because it is full or shut down, or if the executor terminates without
+ * running the task.
+ *
+ * <p>The supplied executor is application code too: its {@code execute} method may block until there is room, or may
+ * run the task directly. This class therefore calls it only from threads that may block. It never calls the executor
+ * from an event loop, because the task may be waiting for that loop. Thread-safe.
  */
 final class CallbackExecutor implements Executor {
 
@@ -21,16 +24,16 @@ final class CallbackExecutor implements Executor {
     private final String node;
     private final Executor chosen;
     private final Executor own;
-    /** What has not begun. */
+    /** The tasks that were submitted but have not started. */
     private final Set<Handed> waiting = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean warned = new AtomicBoolean();
 
     /**
-     * An executor.
+     * Creates an executor.
      *
-     * @param chosen by the application
-     * @param own has a thread for whatever comes, which may block
+     * @param chosen the executor that the application supplied
+     * @param own the node's unbounded thread pool, whose threads may block
      */
     CallbackExecutor(String node, Executor chosen, Executor own) {
         this.node = node;
@@ -38,7 +41,7 @@ final class CallbackExecutor implements Executor {
         this.own = own;
     }
 
-    /** One task: it runs once, wherever it begins first. */
+    /** A task that runs only once, on whichever thread starts it first. */
     private final class Handed implements Runnable {
 
         private final Runnable task;
@@ -65,7 +68,7 @@ final class CallbackExecutor implements Executor {
             own.execute(() -> handOver(handed));
         } catch (RuntimeException | Error none) {
             waiting.remove(handed);
-            throw none; // no thread to be had: whoever hands it over tries it again
+            throw none; // No thread could be started. The caller submits the task again.
         }
     }
 
@@ -75,8 +78,8 @@ final class CallbackExecutor implements Executor {
         } catch (RuntimeException | Error e) {
             if (!warned.getAndSet(true)) {
                 LOG.warn(
-                        "node {}: the callback executor refuses tasks, which run on threads of the node instead; give"
-                                + " it a queue, and shut it down after the node",
+                        "node {}: the callback executor refuses tasks, so they run on the node's own threads. Give"
+                                + " the executor a queue, and shut it down only after the node is closed.",
                         node,
                         e);
             }
@@ -84,7 +87,7 @@ final class CallbackExecutor implements Executor {
         }
     }
 
-    /** Runs what an executor has dropped that has ended; to be called every now and then. */
+    /** Runs the tasks that the application's executor dropped when it terminated. Must be called periodically. */
     void help() {
         if (!waiting.isEmpty() && chosen instanceof ExecutorService service && service.isTerminated()) {
             for (Handed dropped : waiting) {

@@ -6,13 +6,14 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the application's callbacks, on its executor if it gave one and otherwise on the node's threads. Thread-safe.
+ * Runs the application's callbacks on the application's executor, or on the node's threads if the application supplied
+ * no executor. Thread-safe.
  */
 public final class Callbacks {
 
     private static final long HELP_MILLIS = 100;
 
-    /** Null if the application has chosen none. */
+    /** Null if the application supplied no executor. */
     private final @Nullable CallbackExecutor chosen;
 
     private final Executor executor;
@@ -31,32 +32,38 @@ public final class Callbacks {
         this.own = new CallbackBatcher(threads.callbacks());
     }
 
-    /** Runs one task after the other. */
+    /** Returns the executor that runs callbacks individually, without batching. */
     public Executor executor() {
         return executor;
     }
 
-    /** Completes futures, many at a time. */
+    /** Returns the batcher that completes the futures of operations in batches. */
     public CallbackBatcher completing() {
         return completing;
     }
 
-    /** Calls the subscribers of watches, in batches of their own: no future waits behind a slow one. */
+    /**
+     * Returns the executor that calls watch subscribers. It has separate batches, so that a slow subscriber does not
+     * delay the completion of a future.
+     */
     public Executor listening() {
         return listening::add;
     }
 
-    /** Runs what callers may wait for; not on the application's executor, whose thread may be the one that waits. */
+    /**
+     * Returns an executor for internal work that callers may be waiting for. This work never runs on the application's
+     * executor, because that executor's only thread may be the waiting caller.
+     */
     public Executor own() {
         return own::add;
     }
 
-    /** As {@link #own}, for functions on keys, which may be slow. */
+    /** Returns an executor like {@link #own}, with separate batches for functions on keys, which may be slow. */
     public Executor functions() {
         return functions::add;
     }
 
-    /** Begins to look for what was left undone, every now and then. */
+    /** Schedules the periodic checks that run callbacks which are stuck in a batch or were dropped. */
     public void begin(NodeThreads threads) {
         List.of(completing, listening, own, functions).forEach(batcher -> threads.every(HELP_MILLIS, batcher::help));
         if (chosen != null) {

@@ -4,10 +4,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/** Throttles long background work: each stretch of work is followed by a pause in proportion to it. Thread-safe. */
+/** Throttles long background work by following each period of work with a pause of proportional length. Thread-safe. */
 public final class DutyCycle {
 
-    /** Short beside what a request takes, long beside what a thread's switch costs. */
+    /**
+     * The minimum period of work between pauses: short compared to a request, but long compared to a context switch.
+     */
     private static final long STRETCH_NANOS = 1_000_000;
 
     private final LongSupplier nanos;
@@ -15,27 +17,27 @@ public final class DutyCycle {
     private volatile int pauses;
 
     /**
-     * Makes one without pauses.
+     * Creates a duty cycle that does not pause until {@link #setPauses} is called.
      *
      * @param nanos the monotonic clock
-     * @param sleep waits so many nanoseconds, or less
+     * @param sleep sleeps for at most the given number of nanoseconds
      */
     public DutyCycle(LongSupplier nanos, LongConsumer sleep) {
         this.nanos = nanos;
         this.sleep = sleep;
     }
 
-    /** One without pauses, by the clock of the system. */
+    /** Creates a duty cycle that uses the system clock and initially does not pause. */
     public static DutyCycle steady() {
         return new DutyCycle(System::nanoTime, LockSupport::parkNanos);
     }
 
-    /** How many times as long as the work before it a pause is, from now on; 0 for none. */
+    /** Sets the length of each pause as a multiple of the preceding period of work. Zero disables pauses. */
     public void setPauses(int times) {
         pauses = times;
     }
 
-    /** To be run between the pieces of one work, by the thread that does it. */
+    /** Starts throttling one job. The working thread must run the returned task between the steps of the job. */
     public Runnable begin() {
         return new Runnable() {
             private long began = nanos.getAsLong();

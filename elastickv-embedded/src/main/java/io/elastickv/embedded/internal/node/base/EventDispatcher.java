@@ -11,7 +11,7 @@ import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells listeners of events on the callback executor, one event at a time and in order. Thread-safe. */
+/** Delivers cluster events to listeners on the callback executor, one event at a time and in order. Thread-safe. */
 public final class EventDispatcher {
 
     private static final Logger LOG = LoggerFactory.getLogger(EventDispatcher.class);
@@ -34,7 +34,7 @@ public final class EventDispatcher {
         listeners.remove(listener);
     }
 
-    /** Tells one listener alone, in turn with the other events. */
+    /** Delivers an event to a single listener, in order with all other events. */
     public void fireTo(ClusterListener listener, ClusterEvent event) {
         enqueue(each -> {
             if (each == listener) {
@@ -43,7 +43,7 @@ public final class EventDispatcher {
         });
     }
 
-    /** No event of another thread comes between these. */
+    /** Delivers the events to all listeners consecutively, with no event from another thread in between. */
     public void fire(ClusterEvent... events) {
         enqueue(listener -> {
             for (ClusterEvent event : events) {
@@ -60,14 +60,16 @@ public final class EventDispatcher {
         if (pending.getAndIncrement() == 0) {
             try {
                 executor.execute(() -> drain(true));
-            } catch (RuntimeException | Error e) { // rejected, or there is no thread to be had
-                LOG.warn("the callback executor refused a task: listeners miss events", e);
+            } catch (RuntimeException | Error e) { // The task was rejected, or no thread could be started.
+                LOG.warn("the callback executor rejected a task, so cluster listeners miss some events", e);
                 drain(false);
             }
         }
     }
 
-    /** Empties the queue; only whoever has found it empty does, so that there is one at a time. */
+    /**
+     * Empties the queue. Only the caller that found the queue empty starts this method, so it never runs concurrently.
+     */
     private void drain(boolean tell) {
         int left;
         do {
@@ -77,7 +79,7 @@ public final class EventDispatcher {
                     try {
                         event.accept(listener);
                     } catch (RuntimeException | Error e) {
-                        LOG.error("a cluster listener failed", e);
+                        LOG.error("a cluster listener failed with an exception; it stays registered and receives later events", e);
                     }
                 }
             }

@@ -3,8 +3,9 @@ package io.elastickv.embedded.internal.node.base;
 import java.nio.channels.ClosedByInterruptException;
 
 /**
- * Puts the interrupt flag of the current thread aside for what has to be done as a whole: a file closes itself when a
- * thread with the flag uses it, waits end at once, and libraries clear it. It is set again at the end.
+ * Clears the current thread's interrupt flag for work that must run to completion, and restores the flag on {@link
+ * #close}. With the flag set, a file channel closes itself when it is used and waits end immediately. Some libraries
+ * also clear the flag, which would lose the interrupt.
  */
 public final class InterruptFlag implements AutoCloseable {
 
@@ -16,7 +17,7 @@ public final class InterruptFlag implements AutoCloseable {
         return new InterruptFlag();
     }
 
-    /** Whether {@code failure} happened only because the thread was interrupted meanwhile. */
+    /** Returns whether {@code failure} was caused by an interrupt of the thread. */
     public static boolean isCauseOf(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ClosedByInterruptException || cause instanceof InterruptedException) {

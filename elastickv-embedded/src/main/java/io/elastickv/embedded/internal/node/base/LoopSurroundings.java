@@ -6,8 +6,9 @@ import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.WireLoop;
 
 /**
- * What is around an event loop of a node: it waits for the network, and what it has for the peers and the callers
- * leaves in one go. The peers come first, as they have work to do with it.
+ * Connects an event loop to the network and to the callers. The loop waits for network input when it is idle, and
+ * flushes its messages and callbacks in batches. Messages to peers are flushed before callbacks, so that the peers can
+ * start working on them.
  */
 record LoopSurroundings(ClusterChannel channel, WireLoop wires, CallbackBatcher callbacks)
         implements EventLoop.Surroundings {

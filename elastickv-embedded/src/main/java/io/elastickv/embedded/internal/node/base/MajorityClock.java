@@ -6,45 +6,48 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time of day as most members have it, in milliseconds since 1970: this node's own clock as long as there are
- * others on both sides of it, or near it, and else the median of all, the earlier one of two. So one wrong clock ends
- * no lives, whoever leads. What the others say is compared with a clock that nobody sets, so a jump of the own one is
- * seen at once. Thread-safe.
+ * A wall clock that follows the majority of the members, in milliseconds since 1970. It returns this node's time if
+ * that time is the median of all known clocks or is close to the median. Otherwise it returns the median, using the
+ * earlier of the two middle clocks if their number is even. A single wrong clock therefore does not expire keys early,
+ * even on a leader.
+ *
+ * <p>The other members' clocks are stored as offsets from a monotonic clock, so a jump of this node's wall clock is
+ * detected immediately. Thread-safe.
  */
 public final class MajorityClock implements LongSupplier {
 
-    /** Ordinary clocks differ by less, and so do the times that news take. */
+    /** Correctly set clocks differ by less than this tolerance, and so do the delays of status messages. */
     private static final long TOLERANCE_MILLIS = 1_000;
 
     private static final long FAR = Long.MAX_VALUE / 4;
 
-    /** By how much the two clocks are ahead of the steady one between which the own one has to be. */
+    /** The range in which this node's clock is the median, as offsets from the monotonic clock in milliseconds. */
     private record Bounds(long earlier, long later) {}
 
     private final LongSupplier own;
     private final LongSupplier steady;
     private final Map<String, Long> aheadMillis = new ConcurrentHashMap<>();
-    /** Null while no other clock is known. */
+    /** Null while no other member's clock is known. */
     private volatile @Nullable Bounds bounds;
 
     /**
-     * Knows only this node's clock.
+     * Creates a clock that initially knows only this node's time.
      *
-     * @param own the time of day here
-     * @param steady counts milliseconds, whatever becomes of the time of day
+     * @param own this node's wall clock, in milliseconds since 1970
+     * @param steady a monotonic clock in milliseconds
      */
     public MajorityClock(LongSupplier own, LongSupplier steady) {
         this.own = own;
         this.steady = steady;
     }
 
-    /** The clock of a member says {@code millis} now. */
+    /** Records that the wall clock of {@code node} currently shows {@code millis}. */
     public void heard(String node, long millis) {
         aheadMillis.put(node, millis - steady.getAsLong());
         bound();
     }
 
-    /** What the clock of {@code node} says is not known any more. */
+    /** Forgets the clock of {@code node}. */
     public void lost(String node) {
         aheadMillis.remove(node);
         bound();
@@ -55,11 +58,11 @@ public final class MajorityClock implements LongSupplier {
                 .mapToLong(Long::longValue)
                 .sorted()
                 .toArray();
-        int median = others.length / 2; // among all, once the own one is put in its place
+        int median = others.length / 2; // The position of the median once this node's clock is inserted.
         bounds = others.length == 0 ? null : new Bounds(median == 0 ? -FAR : others[median - 1], others[median]);
     }
 
-    /** What this node's clock says by itself. */
+    /** Returns this node's wall clock time without correction. */
     public long ownMillis() {
         return own.getAsLong();
     }

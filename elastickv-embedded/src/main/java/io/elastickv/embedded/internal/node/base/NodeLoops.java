@@ -10,18 +10,18 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The event loops of a node: each group is served by one of them, always the same. Thread-safe. */
+/** The event loops of a node. Each Raft group always runs on the same loop. Thread-safe. */
 public final class NodeLoops implements AutoCloseable {
 
     private final List<EventLoop> loops = new ArrayList<>();
 
     /**
-     * Makes them; {@link #start} starts them.
+     * Creates the loops, which do not run until {@link #start} is called.
      *
-     * @param log where the groups write; null if the node is storage-less
+     * @param log the log to which the groups write, or null if the node is storage-less
      * @param wallMillis the wall clock
-     * @param channel sends what the groups say
-     * @param callbacks tells the callers
+     * @param channel sends the groups' messages
+     * @param callbacks completes the callers' futures
      */
     public NodeLoops(
             NodeConfig config,
@@ -41,7 +41,7 @@ public final class NodeLoops implements AutoCloseable {
         }
     }
 
-    /** How long each loop has waited for work since its start, in nanoseconds. */
+    /** Returns the total time that each loop has waited for work since it started, in nanoseconds. */
     long[] waitedNanos() {
         return loops.stream().mapToLong(EventLoop::waitedNanos).toArray();
     }
@@ -50,12 +50,12 @@ public final class NodeLoops implements AutoCloseable {
         loops.forEach(EventLoop::start);
     }
 
-    /** The loop that serves a group. */
+    /** Returns the loop that runs the given group. */
     public EventLoop of(int group) {
         return loops.get(group % loops.size());
     }
 
-    /** Ends them, once they have done what they were given. */
+    /** Stops the loops after they have run the tasks that were already submitted. */
     @Override
     public void close() {
         loops.forEach(EventLoop::close);

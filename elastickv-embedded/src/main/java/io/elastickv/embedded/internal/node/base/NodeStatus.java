@@ -12,31 +12,32 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node tells all others every now and then, and at once when it changes.
+ * The status that a node sends to all other nodes, periodically and whenever the status changes. The encoding is:
  *
  * <pre>
  * version u8 = 3 | address | nodeId | storageless u8 | zone | catalog revision i64
  *   | attributes u16, each name, value
  *   | successions u16, each node, since i64, nodeId
  *   | shards u16, each shard i32, term i64, leads u8, length u16 of the configuration | configuration
- *   | what it understands u16, {@link ClusterVersion#FIRST} if that is missing
- *   | its clock i64, in ms since 1970; may be missing
- *   | 1 u8 if its memory is full, otherwise missing or 0
- *                                                                       (texts: u16 length, modified UTF-8)
+ *   | supported cluster version u16; {@link ClusterVersion#FIRST} if missing
+ *   | wall clock i64, in ms since 1970; may be missing
+ *   | 1 u8 if the node's memory is full, otherwise missing or 0
+ *                                                                     (strings: u16 length, modified UTF-8)
  * </pre>
  *
- * @param address where it is reached
- * @param nodeId the identity of its data directory; empty if it is storage-less
- * @param storageless whether it keeps no data
- * @param zone what fails together with it; may be empty
- * @param catalogRevision the revision of the catalog that it knows
- * @param attributes what the application attached to it
- * @param successions the directories it knows of that followed a lost one
- * @param shards the shards of which it can tell something: those that it leads, and those that it has a replica of
- *     without knowing of a leader
- * @param version what it understands, as {@link ClusterVersion} counts it
- * @param clockMillis the time of day by its own clock, in milliseconds since 1970; {@link #NO_CLOCK} if it does not say
- * @param full whether it has no memory for more data
+ * @param address the address at which the node is reached
+ * @param nodeId the identity of the node's data directory; empty if the node is storage-less
+ * @param storageless whether the node stores no data
+ * @param zone the node's failure domain; may be empty
+ * @param catalogRevision the latest catalog revision that the node knows
+ * @param attributes the attributes that the application attached to the node
+ * @param successions the directory replacements that the node knows of; in each, a new data directory replaced a lost
+ *     one
+ * @param shards the shards that the node leads, and the shards for which it has a replica but knows no leader
+ * @param version the highest {@link ClusterVersion} that the node supports
+ * @param clockMillis the node's wall clock in milliseconds since 1970, or {@link #NO_CLOCK} if the node does not report
+ *     it
+ * @param full whether the node has no memory left for more data
  */
 public record NodeStatus(
         String address,
@@ -51,15 +52,15 @@ public record NodeStatus(
         long clockMillis,
         boolean full) {
 
-    /** A node of the first version does not say what its clock says. */
+    /** The value of {@code clockMillis} for a node of cluster version 1, which does not report its clock. */
     public static final long NO_CLOCK = Long.MIN_VALUE;
 
     /**
-     * What a node tells of a shard.
+     * The state of one shard as a node reports it.
      *
-     * @param term the term it is in
-     * @param leads whether it leads the shard in that term
-     * @param configuration the members as committed; null if they are those that the cluster was formed with
+     * @param term the current term of the node's replica
+     * @param leads whether the node leads the shard in that term
+     * @param configuration the committed members, or null if they have not changed since the cluster was formed
      */
     public record Shard(long term, boolean leads, @Nullable Configuration configuration) {}
 
@@ -104,7 +105,11 @@ public record NodeStatus(
         });
     }
 
-    /** @throws IllegalArgumentException if the bytes are malformed or of another version */
+    /**
+     * Decodes a status.
+     *
+     * @throws IllegalArgumentException if the bytes are malformed or have another format version
+     */
     public static NodeStatus decode(ByteBuffer buffer) {
         return ByteReader.decodeNext("status", buffer, in -> {
             in.expectVersion(VERSION);

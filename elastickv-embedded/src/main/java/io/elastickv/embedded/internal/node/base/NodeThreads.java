@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The threads of a node besides its loops, its log and its network. */
+/** The thread pools of a node. The event loops, the log and the network have their own threads. */
 public final class NodeThreads implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
@@ -33,7 +33,7 @@ public final class NodeThreads implements AutoCloseable {
     private final ExecutorService births;
     private final PeriodicTasks periodic;
 
-    /** {@code idle} says whether all shards of the node are quiescent. */
+    /** Creates the pools. {@code idle} returns whether all shards of the node are quiescent. */
     public NodeThreads(String node, BooleanSupplier idle) {
         this.periodic = new PeriodicTasks(idle);
         ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1, named(node, "control"));
@@ -42,7 +42,7 @@ public final class NodeThreads implements AutoCloseable {
         scheduler.setRemoveOnCancelPolicy(true);
         this.control = scheduler;
         this.readers = pool(node, "reader", 2);
-        // One for checkpoints, which are written one at a time, and one for what is fetched from others.
+        // One thread for checkpoints, which are written one at a time, and one for snapshots from other nodes.
         this.background = pool(node, "background", 2);
         this.serving = pool(node, "serving", 1);
         ScheduledThreadPoolExecutor driving = new ScheduledThreadPoolExecutor(1, named(node, "placement"));
@@ -50,8 +50,8 @@ public final class NodeThreads implements AutoCloseable {
         this.placement = driving;
         this.acting = pool(node, "acting", 8);
         this.births = pool(node, "births", 1);
-        // A callback may block for long, so there is a thread for each batch; normally one or two are in use.
-        // What comes after the end gets one too, as somebody may wait for it.
+        // A callback may block for a long time, so each batch gets its own thread. Normally one or two are in use. A
+        // task submitted after shutdown also gets a thread, because a caller may be waiting for the task.
         ThreadFactory calling = named(node, "callback");
         this.callbacks = new ThreadPoolExecutor(
                 0,
@@ -79,42 +79,42 @@ public final class NodeThreads implements AutoCloseable {
         };
     }
 
-    /** Runs queries that may take long. */
+    /** Returns the executor for queries that may take a long time. */
     public ExecutorService readers() {
         return readers;
     }
 
-    /** Writes checkpoints and what is fetched of other nodes': tasks that block for seconds. */
+    /** Returns the executor that writes checkpoints and fetched snapshots. Its tasks may block for seconds. */
     public ExecutorService background() {
         return background;
     }
 
-    /** Reads checkpoints for other nodes. */
+    /** Returns the executor that reads checkpoints for other nodes. */
     public ExecutorService serving() {
         return serving;
     }
 
-    /** Makes replicas of what is split off, one at a time. */
+    /** Returns the executor that creates the child replicas after splits, one at a time. */
     public Executor births() {
         return task -> births.execute(guarded(task));
     }
 
-    /** Drives the placement where the catalog is led. */
+    /** Returns the executor that runs the placement driver while this node leads the catalog. */
     public ScheduledExecutorService placement() {
         return placement;
     }
 
-    /** Asks groups to change, on behalf of the placement's driver: tasks that block for a second. */
+    /** Returns the executor that sends the placement driver's requests to groups. Its tasks may block for a second. */
     public ExecutorService acting() {
         return acting;
     }
 
-    /** Completes futures and calls listeners; refuses nothing. */
+    /** Returns the executor that completes futures and calls listeners. It never rejects a task. */
     public ExecutorService callbacks() {
         return callbacks;
     }
 
-    /** Runs {@code task} once, soon; not at all after the end. */
+    /** Runs {@code task} on the control thread as soon as possible. Drops the task if the node is closed. */
     public void control(Runnable task) {
         try {
             control.execute(guarded(task));
@@ -123,7 +123,9 @@ public final class NodeThreads implements AutoCloseable {
         }
     }
 
-    /** Runs {@code task} once, in so many nanoseconds; not at all after the end. */
+    /**
+     * Runs {@code task} on the control thread after {@code nanos} nanoseconds. Drops the task if the node is closed.
+     */
     public void after(long nanos, Runnable task) {
         try {
             ScheduledFuture<?> unused = control.schedule(guarded(task), nanos, TimeUnit.NANOSECONDS);
@@ -132,24 +134,27 @@ public final class NodeThreads implements AutoCloseable {
         }
     }
 
-    /** Runs {@code task} every so many milliseconds, from {@link #startPeriodicTasks} on. */
+    /** Runs {@code task} every {@code millis} milliseconds, once {@link #startPeriodicTasks} has been called. */
     public void every(long millis, Runnable task) {
         periodic.add(millis, false, guarded(task));
     }
 
-    /** As {@link #every}, but only once a second while the node is idle: for tasks that go through all its replicas. */
+    /**
+     * Like {@link #every}, but runs the task at most once a second while the node is idle. Intended for tasks that
+     * iterate over all replicas.
+     */
     public void everyUnlessIdle(long millis, Runnable task) {
         periodic.add(millis, true, guarded(task));
     }
 
-    /** Once. */
+    /** Starts running the periodic tasks. Must be called only once. */
     public void startPeriodicTasks() {
         long millis = PeriodicTasks.BEAT_MILLIS;
         ScheduledFuture<?> unused =
                 control.scheduleWithFixedDelay(guarded(periodic::beat), millis, millis, TimeUnit.MILLISECONDS);
     }
 
-    /** Runs {@code task} again and again, first at once, for as long as it says that it has something left to do. */
+    /** Runs {@code task} as soon as possible, and then every {@code millis} milliseconds until it returns false. */
     public void soonAndWhile(long millis, BooleanSupplier task) {
         control(() -> {
             boolean more = true;
@@ -176,7 +181,7 @@ public final class NodeThreads implements AutoCloseable {
                     LOG.error("a task failed on {}", Thread.currentThread().getName(), e);
                 }
             } catch (RuntimeException | Error e) {
-                // An exception would silently end a periodic task.
+                // An uncaught exception would silently cancel a periodic task.
                 LOG.error("a task failed on {}", Thread.currentThread().getName(), e);
             }
         };
@@ -185,7 +190,7 @@ public final class NodeThreads implements AutoCloseable {
     @Override
     public void close() {
         control.shutdownNow();
-        // What is being written is given up: it may take long, and nothing is lost without it.
+        // Abort checkpoints and snapshots in progress. They may take a long time, and no data is lost without them.
         background.shutdownNow();
         serving.shutdownNow();
         placement.shutdownNow();
@@ -194,13 +199,13 @@ public final class NodeThreads implements AutoCloseable {
         readers.shutdown();
         callbacks.shutdown();
         try {
-            // Bounded: a user's callback may block for ever.
+            // The waits are bounded because a user's callback may block forever.
             readers.awaitTermination(2, TimeUnit.SECONDS);
             control.awaitTermination(1, TimeUnit.SECONDS);
             serving.awaitTermination(1, TimeUnit.SECONDS);
             births.awaitTermination(5, TimeUnit.SECONDS);
             if (!background.awaitTermination(10, TimeUnit.SECONDS)) {
-                LOG.warn("a checkpoint is still being written or read");
+                LOG.warn("a checkpoint is still being written or read after 10 s; the node closes without waiting for it");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -3,31 +3,32 @@ package io.elastickv.embedded.internal.node.base;
 import java.util.function.LongSupplier;
 
 /**
- * This node's time of day, in milliseconds since 1970, but for a jump ahead: that is believed only once it has lasted,
- * as keys that die because of it stay dead. Until then the time goes on as before. A jump back is believed at once, as
- * it ends no lives. Thread-safe.
+ * This node's wall clock in milliseconds since 1970, protected against brief forward jumps. A large forward jump is
+ * accepted only after it has lasted for ten seconds, because keys that expire as a result cannot be restored. Until
+ * then, the time continues as if the jump had not happened. A backward jump is accepted immediately, because it does
+ * not expire any keys. Thread-safe.
  */
 public final class PatientClock implements LongSupplier {
 
-    /** Clocks that are set by so little are believed at once. */
+    /** A forward jump of at most this size is accepted immediately. */
     private static final long JUMP_MILLIS = 60_000;
 
     private static final long PATIENCE_MILLIS = 10_000;
 
-    /** What a clock may drift before it is noted anew by how much it is ahead. */
+    /** How far the wall clock may drift before its offset from the monotonic clock is recorded again. */
     private static final long DRIFT_MILLIS = 1_000;
 
     private final LongSupplier wallMillis;
     private final LongSupplier steady;
     private volatile long believedAhead;
-    /** Since when the clock says something that is not believed, by the steady one; negative if it does not. */
+    /** The monotonic time at which a jump that is not yet accepted was first seen, or negative if there is none. */
     private volatile long doubtedSince = -1;
 
     /**
-     * Believes what the clock says now.
+     * Creates a clock that accepts the current wall clock time.
      *
-     * @param wallMillis the time of day as the machine has it
-     * @param steady counts milliseconds from some positive number on, whatever becomes of the time of day
+     * @param wallMillis the machine's wall clock
+     * @param steady a monotonic clock in milliseconds, whose values are positive
      */
     public PatientClock(LongSupplier wallMillis, LongSupplier steady) {
         this.wallMillis = wallMillis;

@@ -14,12 +14,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The known nodes, with the last status of each. Thread-safe. */
+/** Tracks the known nodes and the latest status of each. Thread-safe. */
 public final class Peers {
 
     private final String self;
     private final Set<String> reachable = ConcurrentHashMap.newKeySet();
-    /** Those of {@link #reachable} that are being closed. */
+    /** The nodes in {@link #reachable} that are shutting down. */
     private final Set<String> leaving = ConcurrentHashMap.newKeySet();
 
     private final Map<String, NodeStatus> statuses = new ConcurrentHashMap<>();
@@ -44,7 +44,10 @@ public final class Peers {
         }
     }
 
-    /** Clients without storage come and go, each with a name of its own: nothing is kept of one that has gone. */
+    /**
+     * Forgets a disconnected node unless it is a member. Storage-less clients come and go, each with a unique name, so
+     * remembering them would leak memory.
+     */
     private void forgetStranger(String node) {
         ClusterLayout known = layout;
         if (known == null || known.member(node).isEmpty()) {
@@ -56,7 +59,7 @@ public final class Peers {
         }
     }
 
-    /** Notes whether {@code node} is reachable; returns whether that is news. */
+    /** Records whether {@code node} is reachable, and returns whether that is a change. */
     public boolean reachable(String node, boolean isReachable) {
         sinceMillis.put(node, wallMillis.getAsLong());
         leaving.remove(node);
@@ -69,7 +72,7 @@ public final class Peers {
         return was;
     }
 
-    /** The node is being closed: it counts as down already. */
+    /** Records that {@code node} is shutting down. The node counts as down from this point on. */
     public void leaves(String node) {
         if (reachable.contains(node) && leaving.add(node)) {
             sinceMillis.put(node, wallMillis.getAsLong());
@@ -82,40 +85,50 @@ public final class Peers {
         liveDirectories.put(node, status.nodeId());
     }
 
-    /** The data directory with which {@code node} is reachable; null if it is not, or has not said yet. */
+    /**
+     * Returns the identity of the data directory of {@code node}, or null if the node is unreachable or has not sent a
+     * status since it connected.
+     */
     public @Nullable String liveDirectory(String node) {
         return reachable.contains(node) ? liveDirectories.get(node) : null;
     }
 
-    /** Whether {@code node} is reachable now and not being closed; it is itself. */
+    /** Returns whether {@code node} is reachable and not shutting down. Always true for the local node. */
     public boolean isUp(String node) {
         return node.equals(self) || (reachable.contains(node) && !leaving.contains(node));
     }
 
-    /** Since when {@link #isUp} is as it is, in milliseconds since 1970; since now if it was never heard. */
+    /**
+     * Returns when the result of {@link #isUp} last changed, in milliseconds since 1970. For a node that was never
+     * seen, returns the time of the first call.
+     */
     public long sinceMillis(String node) {
         return sinceMillis.computeIfAbsent(node, unheard -> wallMillis.getAsLong());
     }
 
     /**
-     * For how long {@code node} has not told its status, which only those do that take part; at most since the start.
+     * Returns the milliseconds since {@code node} last sent its status, or since the local node started if no status
+     * has arrived. Only nodes that take part in the cluster send a status.
      */
     public long silentMillis(String node) {
         return node.equals(self) ? 0 : wallMillis.getAsLong() - heardMillis.getOrDefault(node, sinceMillis(self));
     }
 
-    /** The zone that {@code node} says it is in; null if it has not said anything. */
+    /** Returns the zone that {@code node} reported, or null if the node has not sent a status. */
     public @Nullable String zone(String node) {
         NodeStatus status = statuses.get(node);
         return status == null ? null : status.zone();
     }
 
-    /** What {@code node} has said since it became reachable; null if nothing. */
+    /** Returns the latest status that {@code node} sent since it became reachable, or null if there is none. */
     public @Nullable NodeStatus liveStatus(String node) {
         return liveDirectory(node) == null ? null : statuses.get(node);
     }
 
-    /** The cluster versions that this node and those that are heard would let be activated. */
+    /**
+     * Returns the highest cluster version that each node allows, for the local node and for every reachable node that
+     * has sent a status.
+     */
     public Map<String, Integer> versions(int own) {
         Map<String, Integer> versions = new TreeMap<>(Map.of(self, own));
         for (String node : others()) {
@@ -128,8 +141,8 @@ public final class Peers {
     }
 
     /**
-     * Whether a node that is reachable said last that it leads the group, or that it has a replica of it and knows no
-     * leader.
+     * Returns whether the latest status of any reachable node mentions the group. A status mentions a group if the node
+     * leads the group, or has a replica of the group but knows no leader.
      */
     public boolean isHeardOf(int group) {
         return reachable.stream()
@@ -137,14 +150,14 @@ public final class Peers {
                 .anyMatch(status -> status != null && status.shards().containsKey(group));
     }
 
-    /** Whether {@code node} is reachable, and has said since that it leads the group. */
+    /** Returns whether {@code node} is reachable and has reported since it connected that it leads the group. */
     public boolean leads(String node, int group) {
         NodeStatus status = liveStatus(node);
         NodeStatus.Shard shard = status == null ? null : status.shards().get(group);
         return shard != null && shard.leads();
     }
 
-    /** Whether a node that is reachable knows a later revision of the catalog. */
+    /** Returns whether any reachable node knows a catalog revision later than {@code revision}. */
     public boolean isOutdated(long revision) {
         return reachable.stream()
                 .map(statuses::get)
@@ -152,8 +165,8 @@ public final class Peers {
     }
 
     /**
-     * The other members that cannot be reached, or have not said anything since they can, or know a later revision of
-     * the catalog than {@code revision}: they may know what this node does not.
+     * Returns the other members that may have information which the local node lacks. These are the members that are
+     * unreachable, have not sent a status since they connected, or know a catalog revision later than {@code revision}.
      */
     public Set<String> unheard(long revision) {
         Set<String> unheard = new TreeSet<>();
@@ -170,7 +183,7 @@ public final class Peers {
         return unheard;
     }
 
-    /** The nodes of which anything is remembered, this one included. */
+    /** Returns the names of all nodes for which any state is kept, including the local node. */
     Set<String> remembered() {
         Set<String> names = new TreeSet<>(sinceMillis.keySet());
         names.addAll(statuses.keySet());
@@ -178,21 +191,21 @@ public final class Peers {
         return names;
     }
 
-    /** The nodes to tell of changes: all that are reachable. */
+    /** Returns all other reachable nodes. These are the nodes to notify of changes. */
     public List<String> others() {
         List<String> names = new ArrayList<>(reachable);
         names.remove(self);
         return names;
     }
 
-    /** The other nodes that may be given something: all that are reachable and not being closed. */
+    /** Returns the other nodes that can take over work: those that are reachable and not shutting down. */
     public List<String> staying() {
         List<String> names = others();
         names.removeAll(leaving);
         return names;
     }
 
-    /** All nodes, ordered by name. */
+    /** Returns all nodes, ordered by name. */
     public List<NodeInfo> nodes(NodeStatus own) {
         Map<String, NodeInfo> nodes = new TreeMap<>();
         ClusterLayout known = layout;
@@ -205,7 +218,7 @@ public final class Peers {
         for (String name : connected) {
             NodeStatus status = statuses.get(name);
             if (!nodes.containsKey(name) && status != null) {
-                // One that stores data and is not in the layout has left, or is about to join.
+                // A node that stores data but is not in the layout has left the cluster or is about to join it.
                 nodes.put(name, info(name, status.address(), known == null && !status.storageless(), status));
             }
         }

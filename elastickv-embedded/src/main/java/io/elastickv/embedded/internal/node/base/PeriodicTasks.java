@@ -5,14 +5,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 
 /**
- * Runs a node's periodic tasks on one timer, as waking a thread costs more than most of them. Tasks are added by any
- * thread, and run by one.
+ * Runs all periodic tasks of a node from a single timer, because waking a thread costs more than most of the tasks do.
+ * Any thread may add tasks, but only one thread runs them.
  */
 final class PeriodicTasks {
 
     static final long BEAT_MILLIS = 100;
 
-    /** How often an idle node runs the tasks that look after its replicas. */
+    /** The number of timer beats between two runs of a replica maintenance task while the node is idle. */
     private static final long IDLE_BEATS = 10;
 
     private record Task(long beats, long idleBeats, Runnable body) {}
@@ -21,23 +21,23 @@ final class PeriodicTasks {
     private final BooleanSupplier idle;
     private long beat;
 
-    /** {@code idle} says whether all shards of the node are quiescent. */
+    /** Creates an empty set of tasks. {@code idle} returns whether all shards of the node are quiescent. */
     PeriodicTasks(BooleanSupplier idle) {
         this.idle = idle;
     }
 
-    /** Adds one that runs every so many milliseconds, rounded up to beats; it must not throw. */
+    /** Adds a task that runs every {@code millis} milliseconds, rounded up to whole beats. The task must not throw. */
     void add(long millis, boolean slowerWhenIdle, Runnable task) {
         long beats = (millis + BEAT_MILLIS - 1) / BEAT_MILLIS;
         tasks.add(new Task(beats, slowerWhenIdle ? Math.max(beats, IDLE_BEATS) : beats, task));
     }
 
-    /** Runs those that are due. */
+    /** Advances the timer by one beat and runs the tasks that are due. */
     void beat() {
         beat++;
         boolean isIdle = idle.getAsBoolean();
         for (Task task : tasks) {
-            // An interrupt says that the node is closing.
+            // An interrupt means that the node is closing.
             if (beat % (isIdle ? task.idleBeats : task.beats) == 0
                     && !Thread.currentThread().isInterrupted()) {
                 task.body.run();

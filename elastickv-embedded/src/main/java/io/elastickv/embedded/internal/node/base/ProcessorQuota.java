@@ -7,8 +7,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The quota of processor time that Linux gives this process, if any. The JVM knows it only if it was started in the
- * control group that has it, not if it was put there later, as service managers and operators do.
+ * Reads the CPU quota of this process from its Linux control group. The JVM knows the quota only if it was started
+ * inside that control group. It does not notice when a service manager or an operator moves the process into the group
+ * later.
  */
 final class ProcessorQuota {
 
@@ -22,19 +23,24 @@ final class ProcessorQuota {
     }
 
     /**
-     * @param membership says in which groups the process is
-     * @param groups where they are
+     * Creates a reader for the given files.
+     *
+     * @param membership the file that lists the control groups of the process
+     * @param groups the root directory of the control groups
      */
     ProcessorQuota(Path membership, Path groups) {
         this.membership = membership;
         this.groups = groups;
     }
 
-    /** So many processors, or part of one, as of now; {@link #NONE} if there is no quota, or none that can be seen. */
+    /**
+     * Returns the current quota as a number of processors, which may be fractional. Returns {@link #NONE} if there is
+     * no quota or it cannot be read.
+     */
     double processors() {
         try {
             for (String line : Files.readAllLines(membership)) {
-                // hierarchy:controllers:path, without controllers in version 2
+                // A line is hierarchy:controllers:path. The controllers are empty in cgroup v2.
                 String[] fields = line.split(":", 3);
                 if (fields.length < 3) {
                     continue;
@@ -51,7 +57,7 @@ final class ProcessorQuota {
                 }
             }
         } catch (IOException | RuntimeException e) {
-            // Another system, or a container that does not show its group: the JVM has found out what there is to know.
+            // This is not Linux, or the container hides its control group. Rely on the limit that the JVM detected.
             return NONE;
         }
         return NONE;

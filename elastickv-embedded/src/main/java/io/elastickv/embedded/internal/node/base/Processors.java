@@ -6,7 +6,10 @@ import java.lang.management.ManagementFactory;
 /** Reads processor usage from the JVM. Thread-safe. */
 final class Processors {
 
-    /** Each answer of the JVM is about the time since the last one, whoever asked: nodes in one process share them. */
+    /**
+     * How long a measurement is reused. The JVM reports the load since the previous query by any caller, so all nodes
+     * in a process must share their measurements.
+     */
     private static final long SHARED_NANOS = 800_000_000;
 
     private static final ProcessorQuota QUOTA = new ProcessorQuota();
@@ -18,8 +21,8 @@ final class Processors {
     private Processors() {}
 
     /**
-     * Which part of the processors that this process may use is in use, by whomever, from 0 to 1; in a container with a
-     * quota, which part of that. Negative if unknown.
+     * Returns the fraction of the available processors that is in use by any process, from 0 to 1. Under a CPU quota,
+     * returns the used fraction of the quota. Returns a negative number if the usage is unknown.
      */
     static synchronized double inUse() {
         long nowNanos = System.nanoTime();

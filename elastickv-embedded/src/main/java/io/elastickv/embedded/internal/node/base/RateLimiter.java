@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.node.base;
 import java.util.function.LongSupplier;
 
 /**
- * Spreads work over time: each piece is told how long to wait so that so many bytes pass per second. What was not used
- * for a while is not made up for. Thread-safe.
+ * Limits throughput to a number of bytes per second by computing how long each request must wait. Unused capacity is
+ * not saved up for later bursts. Thread-safe.
  */
 public final class RateLimiter {
 
@@ -18,7 +18,7 @@ public final class RateLimiter {
         this.freeAtNanos = nanos.getAsLong();
     }
 
-    /** How many nanoseconds to wait before {@code bytes} may pass. */
+    /** Reserves capacity for {@code bytes} and returns the number of nanoseconds to wait before using it. */
     public synchronized long reserve(int bytes) {
         long now = nanos.getAsLong();
         if (freeAtNanos - now < 0) {

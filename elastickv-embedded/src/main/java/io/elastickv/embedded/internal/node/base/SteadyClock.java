@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.node.base;
 import java.util.function.LongSupplier;
 
 /**
- * The time of day as of its making, and from then on what a monotonic clock has counted: what is measured by it takes
- * as long as it takes, though somebody sets the machine's clock. Thread-safe.
+ * A clock that starts at the wall clock time of its creation and then advances with a monotonic clock. Durations
+ * measured with it are correct even if the machine's clock is set in between. Thread-safe.
  */
 public final class SteadyClock implements LongSupplier {
 
@@ -13,9 +13,9 @@ public final class SteadyClock implements LongSupplier {
     private final long beganNanos;
 
     /**
-     * Makes one that begins now.
+     * Creates a clock that starts at the current time.
      *
-     * @param wallMillis the time of day in milliseconds since 1970
+     * @param wallMillis the wall clock, in milliseconds since 1970
      * @param nanos a monotonic clock in nanoseconds
      */
     public SteadyClock(LongSupplier wallMillis, LongSupplier nanos) {
@@ -24,7 +24,7 @@ public final class SteadyClock implements LongSupplier {
         this.beganNanos = nanos.getAsLong();
     }
 
-    /** In milliseconds since 1970. */
+    /** Returns the time in milliseconds since 1970. */
     @Override
     public long getAsLong() {
         return beganMillis + (nanos.getAsLong() - beganNanos) / 1_000_000;

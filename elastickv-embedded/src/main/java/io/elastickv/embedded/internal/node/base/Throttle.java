@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node.base;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** Runs a task on request, at most once in an interval. Thread-safe. */
+/** Runs a task on request, but at most once per interval. Thread-safe. */
 public final class Throttle {
 
     private final Runnable task;
@@ -12,9 +12,9 @@ public final class Throttle {
     private final AtomicLong lastNanos;
 
     /**
-     * One that has not done it yet.
+     * Creates a throttle whose first request runs the task.
      *
-     * @param leastNanos how long it does nothing after it has done it
+     * @param leastNanos the minimum interval between two runs, in nanoseconds
      * @param nanos a monotonic clock
      */
     public Throttle(Runnable task, long leastNanos, LongSupplier nanos) {
@@ -24,7 +24,7 @@ public final class Throttle {
         this.lastNanos = new AtomicLong(nanos.getAsLong() - leastNanos);
     }
 
-    /** Asks for it; on the caller's thread. */
+    /** Runs the task on the calling thread, unless the task already ran within the interval. */
     public void ask() {
         long now = nanos.getAsLong();
         long last = lastNanos.get();

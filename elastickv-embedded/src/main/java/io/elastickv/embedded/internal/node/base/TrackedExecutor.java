@@ -3,7 +3,9 @@ package io.elastickv.embedded.internal.node.base;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/** Hands tasks on to another executor, and knows when none is left. Thread-safe. */
+/**
+ * Delegates tasks to another executor and counts the unfinished ones, so that closing can wait for them. Thread-safe.
+ */
 public final class TrackedExecutor implements Executor {
 
     private final Executor target;
@@ -17,9 +19,9 @@ public final class TrackedExecutor implements Executor {
     }
 
     /**
-     * Runs {@code task} on a thread of the other.
+     * Runs {@code task} on the target executor.
      *
-     * @throws RejectedExecutionException if this or the other is closed
+     * @throws RejectedExecutionException if this executor or the target executor is closed
      */
     @Override
     public void execute(Runnable task) {
@@ -42,13 +44,14 @@ public final class TrackedExecutor implements Executor {
     }
 
     /**
-     * Something begins that ends with {@link #end}, on whichever thread.
+     * Registers work that runs outside this executor. The caller must call {@link #end}, on any thread, when the work
+     * is finished.
      *
-     * @throws RejectedExecutionException if this is closed
+     * @throws RejectedExecutionException if this executor is closed
      */
     public synchronized void begin() {
         if (closed) {
-            throw new RejectedExecutionException("it is closed");
+            throw new RejectedExecutionException("the executor is closed");
         }
         tasks++;
     }
@@ -58,7 +61,10 @@ public final class TrackedExecutor implements Executor {
         notifyAll();
     }
 
-    /** Takes nothing more and waits for what was taken; whether that has ended within so many nanoseconds. */
+    /**
+     * Rejects further tasks and waits up to {@code nanos} nanoseconds for the accepted tasks. Returns whether all of
+     * them have finished.
+     */
     public synchronized boolean close(long nanos) {
         closed = true;
         long deadline = System.nanoTime() + nanos;

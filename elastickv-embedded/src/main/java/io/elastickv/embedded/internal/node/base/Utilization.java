@@ -8,13 +8,14 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
- * Measures the used fraction of a node's capacity, averaged over some seconds. The scarcest resource counts: all its
- * processors, whoever uses them; its busiest event loop, as a shard has only one; its disk; its network. A loop that
- * has work but no processor is busy, too. Not thread-safe.
+ * Measures the used fraction of a node's capacity, averaged over a few seconds. The result is the utilization of the
+ * busiest of these resources: all processors (including their use by other processes), each event loop, the disk and
+ * the network. Each event loop counts separately because a shard runs on only one loop. A loop that has work but is
+ * waiting for a processor counts as busy. Not thread-safe.
  */
 public final class Utilization implements DoubleSupplier {
 
-    /** As long as the loads are averaged that the placement compares with it. */
+    /** The averaging period. It matches that of the shard loads which the placement driver compares with this value. */
     private static final double AVERAGED_NANOS = 3e9;
 
     private final Supplier<long[]> waitedNanos;
@@ -26,9 +27,11 @@ public final class Utilization implements DoubleSupplier {
     private double mean = Double.NaN;
 
     /**
-     * @param waitedNanos for how long each resource has had nothing to do so far
-     * @param allProcessors which part of all processors is in use, negative if unknown
-     * @param nanoClock the monotonic time
+     * Creates a meter for the given resources.
+     *
+     * @param waitedNanos returns the total idle time of each resource so far, in nanoseconds
+     * @param allProcessors returns the used fraction of all processors, or a negative number if it is unknown
+     * @param nanoClock the monotonic clock
      */
     Utilization(Supplier<long[]> waitedNanos, DoubleSupplier allProcessors, LongSupplier nanoClock) {
         this.waitedNanos = waitedNanos;
@@ -38,7 +41,7 @@ public final class Utilization implements DoubleSupplier {
         this.beforeNanos = nanoClock.getAsLong();
     }
 
-    /** That of a node with these parts. */
+    /** Creates a meter for a node with the given event loops, log and channel. */
     public static Utilization of(NodeLoops loops, NodeLog log, ClusterChannel channel) {
         Supplier<long[]> waited = () -> {
             long now = System.nanoTime();
@@ -50,7 +53,9 @@ public final class Utilization implements DoubleSupplier {
         return new Utilization(waited, Processors::inUse, System::nanoTime);
     }
 
-    /** From 0 to 1; NaN before anything is known. To be asked about once a second. */
+    /**
+     * Returns the utilization from 0 to 1, or NaN before the first measurement. Should be called about once a second.
+     */
     @Override
     public double getAsDouble() {
         long nowNanos = nanoClock.getAsLong();

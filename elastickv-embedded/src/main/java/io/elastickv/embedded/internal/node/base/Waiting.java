@@ -5,10 +5,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A clock and blocking waits, which simulations replace. Thread-safe. */
+/** Provides a clock and blocking waits, so that simulations can replace them with virtual time. Thread-safe. */
 public interface Waiting {
 
-    /** Waits as threads do. */
+    /** Uses the system clock and blocks the calling thread. */
     Waiting REAL = new Waiting() {
         @Override
         public long nanos() {
@@ -22,14 +22,14 @@ public interface Waiting {
         }
     };
 
-    /** The monotonic clock. */
+    /** Returns the monotonic time in nanoseconds. */
     long nanos();
 
-    /** As {@link CompletableFuture#get(long, TimeUnit)}. */
+    /** Waits for {@code future} like {@link CompletableFuture#get(long, TimeUnit)}. */
     <T> T get(CompletableFuture<T> future, long nanos)
             throws InterruptedException, ExecutionException, TimeoutException;
 
-    /** Sleeps between two looks at something; false if the thread is interrupted, which it stays. */
+    /** Sleeps between two polls. Returns false if the thread is interrupted, and leaves the interrupt flag set. */
     static boolean pause(long millis) {
         try {
             TimeUnit.MILLISECONDS.sleep(millis);

@@ -1,4 +1,7 @@
-/** What all parts of a node stand on: its settings, threads, event loops and clocks, and what it knows of its peers. */
+/**
+ * The foundation that all parts of a node share: its settings, threads, event loops and clocks, and its information
+ * about other nodes.
+ */
 @NullMarked
 package io.elastickv.embedded.internal.node.base;
 

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node.checkpoint;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts what a node's checkpoints and state transfers do. Thread-safe. */
+/** Counts the checkpoints and snapshot transfers of a node. Thread-safe. */
 public final class CheckpointMetrics {
 
     private final LongAdder written = new LongAdder();
@@ -16,16 +16,16 @@ public final class CheckpointMetrics {
     private final LongAdder servedBytes = new LongAdder();
 
     /**
-     * The counters since the node's start.
+     * The values of the counters since the node started.
      *
-     * @param written checkpoints of own replicas
-     * @param writtenBytes the sizes of them; files that were used again count too
-     * @param failed checkpoints that could not be written
-     * @param running checkpoints being written now
-     * @param installed states fetched from other replicas and installed
-     * @param installedBytes the sizes of them
-     * @param served states that others began to fetch from here
-     * @param servedBytes what was read of them
+     * @param written the number of checkpoints written for local replicas
+     * @param writtenBytes the total size of the written checkpoints, including files reused from earlier checkpoints
+     * @param failed the number of checkpoints that could not be written
+     * @param running the number of checkpoints currently being written
+     * @param installed the number of snapshots fetched from other replicas and installed
+     * @param installedBytes the total size of the installed snapshots
+     * @param served the number of snapshots that other nodes started to fetch from this node
+     * @param servedBytes the number of snapshot bytes sent to other nodes
      */
     public record Counts(
             long written,
@@ -37,7 +37,7 @@ public final class CheckpointMetrics {
             long served,
             long servedBytes) {}
 
-    /** The counters as they are. */
+    /** Returns the current values of the counters. */
     public Counts counts() {
         return new Counts(
                 written.sum(),

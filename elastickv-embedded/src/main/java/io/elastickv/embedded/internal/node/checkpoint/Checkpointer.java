@@ -24,11 +24,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which group of a node makes a checkpoint next, one at a time, so that the node's log stays bounded: the one
- * of which somebody needs its state, then one that pins the oldest part of a log that is too large, then the one that
- * has logged the most for the size of its state. Also lets the groups' logs go as far as their checkpoints allow.
+ * Schedules the checkpoints of a node's groups, one at a time, so that the node's log stays bounded. It also compacts
+ * each group's log as far as the group's checkpoints allow. Groups are chosen in this order:
  *
- * <p>{@link #poll} is called by one thread at a time, every 100 ms or so; {@link #request} by any.
+ * <ol>
+ * <li>a group for which a checkpoint was requested;
+ * <li>a group that pins the oldest part of the log, if the log is too large;
+ * <li>the group that has logged the most relative to the size of its state.
+ * </ol>
+ *
+ * <p>{@link #poll} must be called about every 100 ms, by one thread at a time. Any thread may call {@link #request}.
  */
 public final class Checkpointer {
 
@@ -36,10 +41,10 @@ public final class Checkpointer {
     private static final long FIRST_RETRY_NANOS = 1_000_000_000L;
     private static final long LONGEST_RETRY_NANOS = 60_000_000_000L;
 
-    /** What a group has at least between two checkpoints. */
+    /** The minimum time between two checkpoints of the same group. */
     private static final long PAUSE_NANOS = 200_000_000L;
 
-    /** When a group failed last, and what follows from it. */
+    /** A group's number of consecutive failures, and the earliest time for its next checkpoint. */
     private static final class Attempts {
         int failures;
         long notBeforeNanos;
@@ -53,23 +58,25 @@ public final class Checkpointer {
     private final Runnable pollSoon;
     private final LongSupplier nanos;
     private final Set<Integer> requested = ConcurrentHashMap.newKeySet();
-    /** Those of the requested for which nobody waits. */
+    /** The groups in {@link #requested} whose checkpoint no caller is waiting for. */
     private final Set<Integer> unhurried = ConcurrentHashMap.newKeySet();
 
     // Guarded by this.
     private final Map<Integer, Attempts> attempts = new HashMap<>();
     private @Nullable ReplicaGroup running;
-    /** Somebody waits for the one that is running. */
+    /** Whether a caller is waiting for the checkpoint that is being written. */
     private volatile boolean awaited;
 
     private volatile IntPredicate claimed = group -> false;
     private volatile boolean closed;
 
     /**
-     * @param groups the node's groups as they are now
-     * @param pace of what is written, to be set here
+     * Creates a checkpointer.
+     *
+     * @param groups returns the node's current groups
+     * @param pace throttles the writing of checkpoints; this class sets its pauses
      * @param background writes the checkpoints
-     * @param pollSoon has {@link #poll} called before its time; any thread
+     * @param pollSoon schedules an early call of {@link #poll}; may be run on any thread
      * @param nanos the monotonic clock
      */
     public Checkpointer(
@@ -89,11 +96,13 @@ public final class Checkpointer {
         this.nanos = nanos;
     }
 
-    /** Somebody needs a newer checkpoint of this group than there is. */
+    /**
+     * Requests a new checkpoint of the group for a caller that is waiting. The checkpoint is written without pauses.
+     */
     public void request(int groupId) {
         synchronized (this) {
             if (running != null && running.groupId() == groupId) {
-                awaited = true; // who finds it too old asks again
+                awaited = true; // The caller repeats its request if this checkpoint turns out to be too old.
                 return;
             }
         }
@@ -101,14 +110,14 @@ public final class Checkpointer {
         requested.add(groupId);
     }
 
-    /** As {@link #request}, but nobody waits for it: it is written with the usual pauses. */
+    /** Like {@link #request}, but no caller is waiting, so the checkpoint is written with the usual pauses. */
     public void requestUnhurried(int groupId) {
         if (requested.add(groupId)) {
             unhurried.add(groupId);
         }
     }
 
-    /** Whether a checkpoint of this group was requested and has not ended yet. */
+    /** Returns whether a checkpoint of the group is requested or in progress. */
     public boolean attendsTo(int groupId) {
         if (requested.contains(groupId)) {
             return true;
@@ -118,18 +127,20 @@ public final class Checkpointer {
         }
     }
 
-    /** Begins no checkpoint of a group while {@code byOthers} says that its state is taken. */
+    /**
+     * Prevents checkpoints of a group while {@code byOthers} reports that another component is using the group's state.
+     */
     public void spare(IntPredicate byOthers) {
         claimed = byOthers;
     }
 
-    /** Starts nothing more; what is being written may fail from now on. */
+    /** Stops starting checkpoints. A checkpoint in progress may fail after this call. */
     public void close() {
         closed = true;
         pace.setPauses(0);
     }
 
-    /** Starts what is due. */
+    /** Compacts the groups' logs, and starts the most urgent checkpoint that is due unless one is in progress. */
     public void poll() {
         if (closed) {
             return;
@@ -159,7 +170,7 @@ public final class Checkpointer {
         }
     }
 
-    /** Of the group that is furthest behind, or that somebody waits for. */
+    /** Returns the pause factor for the most urgent group. A checkpoint that a caller waits for is the most urgent. */
     private int pauses(Collection<ReplicaGroup> all, Set<Integer> pressing) {
         double most = awaited ? Double.MAX_VALUE : 0;
         for (ReplicaGroup group : all) {
@@ -170,7 +181,7 @@ public final class Checkpointer {
         return CheckpointPolicy.pauses(most);
     }
 
-    /** Whether the log has outgrown the limit, and what its groups need it for. */
+    /** Returns whether the log exceeds both the configured limit and the size that its groups need. */
     private boolean logIsTooLarge(Collection<ReplicaGroup> all) {
         long size = log.sizeBytes();
         if (size <= policy.logLimitBytes()) {
@@ -218,14 +229,14 @@ public final class Checkpointer {
         return best;
     }
 
-    /** 1 and more if a checkpoint is due. */
+    /** Returns the urgency of a checkpoint of the group. A value of 1 or more means that a checkpoint is due. */
     private double urgency(ReplicaStatus status, int groupId, Set<Integer> pressing, boolean wanted) {
         if (status.failed() || status.stateLost() || status.appliedIndex() == 0) {
             return 0;
         }
         boolean nothingNew =
                 !status.checkpoints().isEmpty() && status.checkpoints().get(0).index() >= status.appliedIndex();
-        if (nothingNew && !wanted) { // if it is wanted, what is there may be damaged
+        if (nothingNew && !wanted) { // A request overrides this, because the existing checkpoint may be corrupt.
             return 0;
         }
         double outgrown = status.bytesSinceCheckpoint() / (double) policy.dueBytes(newestBytes(status));
@@ -275,7 +286,7 @@ public final class Checkpointer {
         }
         if (cause != null && !closed && !group.status().failed() && groups.get().contains(group)) {
             LOG.warn(
-                    "{}: no checkpoint was written, again in {} s; until then its log grows: {}",
+                    "{}: writing a checkpoint failed and is retried in {} s; the log grows until a checkpoint succeeds: {}",
                     GroupName.of(group.groupId()),
                     delayNanos / 1_000_000_000L,
                     cause.getMessage() == null ? cause.toString() : cause.getMessage(),

@@ -22,15 +22,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The checkpoints of one replica: its own, those it fetches, and those that others read of it. */
+/**
+ * Manages the checkpoints of one replica: writes its own checkpoints, fetches snapshots from other replicas, and
+ * retains the checkpoints that other nodes are reading.
+ */
 public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardCheckpoints.class);
 
-    /** For what is being written to end; the group is closed, so it will not be long. */
+    /** How long {@link #close} waits for writes in progress. They end quickly because the group is already closed. */
     private static final long CLOSE_NANOS = 10_000_000_000L;
 
-    /** Smaller checkpoints are not worth a line in the log. */
+    /** Checkpoints smaller than this size are not logged. */
     private static final long NOTEWORTHY_BYTES = 1 << 20;
 
     private final int group;
@@ -46,13 +49,15 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
 
     private volatile boolean sound;
 
-    /** On the loop. */
+    /** The latest snapshot fetch. Accessed only on the group's event loop. */
     private @Nullable SnapshotFetch fetch;
 
     /**
-     * @param background writes what is fetched, deletes what is not needed any more
-     * @param retained how many checkpoints are kept
-     * @param pace of writing own ones
+     * Creates the checkpoint manager of a replica.
+     *
+     * @param background writes fetched snapshots and deletes obsolete checkpoints
+     * @param retained the number of checkpoints to keep
+     * @param pace throttles the writing of the replica's own checkpoints
      * @param nanos the monotonic clock
      */
     public ShardCheckpoints(
@@ -81,12 +86,15 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         return directory;
     }
 
-    /** Whether a checkpoint is here, durable, that can be read as far as this process knows. Any thread. */
+    /**
+     * Returns whether the replica has a durable checkpoint that is readable as far as this process knows. May be called
+     * on any thread.
+     */
     public boolean isSound() {
         return sound;
     }
 
-    /** There is such a checkpoint. */
+    /** Records that the replica has a durable, readable checkpoint. */
     public void hasSoundOne() {
         sound = true;
     }
@@ -96,14 +104,15 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
                 manifest.index(), manifest.term(), manifest.totalBytes(), manifest.keys(), manifest.epoch());
     }
 
-    // ---- own ones
+    // ---- writing checkpoints
 
     @Override
     public Capture capture(long index, long term, Configuration configuration) {
         if (!machine.unsafeChildren().isEmpty()) {
-            // Whoever starts from this checkpoint does not see the split any more.
+            // A replica that restarts from this checkpoint would not replay the split, so it could not recreate the
+            // children.
             throw new IllegalStateException(GroupName.of(group)
-                    + ": no checkpoint before the shards are safe that were split off: " + machine.unsafeChildren());
+                    + ": cannot write a checkpoint until the shards that were split off are durable: " + machine.unsafeChildren());
         }
         StateCapture held = machine.beginCapture();
         if (held.index() != index) {
@@ -170,7 +179,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         return directory.manifests().stream().map(ShardCheckpoints::snapshot).toList();
     }
 
-    // ---- those of others
+    // ---- fetching snapshots
 
     @Override
     public void fetch(String node, long leastIndex, FetchCallback callback) {
@@ -187,7 +196,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         };
         if (!machine.unsafeChildren().isEmpty()) {
             told.failed(new IllegalStateException(
-                    "no other state before the shards are safe that were split off: " + machine.unsafeChildren()));
+                    "cannot fetch a snapshot until the shards that were split off are durable: " + machine.unsafeChildren()));
             return;
         }
         SnapshotFetch current = fetch;
@@ -204,7 +213,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         SnapshotFetch current = fetch;
         fetch = null;
         if (current != null) {
-            current.cancel("it is not needed any more");
+            current.cancel("the snapshot is not needed any more");
         }
     }
 
@@ -239,7 +248,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
                 background.execute(task);
             } catch (RejectedExecutionException e) {
                 LOG.debug("the node is closing", e);
-                task.run(); // the old state has to be freed
+                task.run(); // The old state must be freed even when the node is closing.
             }
         }
 
@@ -247,9 +256,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             try {
                 directory.retain(retained);
             } catch (ClosedByInterruptException e) {
-                LOG.debug("the node is closing", e); // they are deleted next time
+                LOG.debug("the node is closing", e); // The old checkpoints are deleted next time.
             } catch (IOException e) {
-                LOG.warn("{}: old checkpoints could not be deleted: {}", GroupName.of(group), e.toString());
+                LOG.warn("{}: old checkpoints could not be deleted; deletion is retried after the next checkpoint: {}", GroupName.of(group), e.toString());
             }
         }
 
@@ -259,11 +268,12 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         }
     }
 
-    // ---- for others
+    // ---- serving snapshots
 
     /**
-     * Holds the newest checkpoint, or that of {@code haveIndex} if it is still here, for a reader that needs
-     * {@code leastIndex} at least; null if there is none.
+     * Retains a checkpoint for a reader that needs at least the entry {@code leastIndex}. Prefers the checkpoint at
+     * {@code haveIndex}, which the reader has partly fetched, and otherwise uses the newest checkpoint. Returns null if
+     * no checkpoint is recent enough.
      */
     @Nullable
     Hold hold(long leastIndex, long haveIndex) {
@@ -283,12 +293,12 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         try {
             return directory.hold(manifest);
         } catch (IllegalStateException e) {
-            LOG.debug("{}: a checkpoint went meanwhile", GroupName.of(group), e);
+            LOG.debug("{}: a checkpoint was deleted before it could be retained for a reader", GroupName.of(group), e);
             return null;
         }
     }
 
-    /** Who reads checkpoints of this replica. */
+    /** Returns the nodes that are fetching a checkpoint of this replica. */
     public StateReaders readers() {
         return readers;
     }
@@ -303,11 +313,13 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         readers.follows(node);
     }
 
-    /** After the group was closed: waits for what is being written, and lets nothing more begin. Idempotent. */
+    /**
+     * Rejects new writes and waits for the writes in progress. Must be called after the group is closed. Idempotent.
+     */
     @Override
     public void close() {
         if (!background.close(CLOSE_NANOS)) {
-            LOG.warn("{}: a checkpoint is still being written", GroupName.of(group));
+            LOG.warn("{}: a checkpoint is still being written; the replica closes without waiting for it", GroupName.of(group));
         }
     }
 }

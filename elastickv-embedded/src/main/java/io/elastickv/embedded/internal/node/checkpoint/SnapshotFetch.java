@@ -20,9 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One state on its way from another node: opens a checkpoint there, has a few pieces at a time on the way, writes them
- * to the own directory, and at the end makes them a checkpoint of its own and loads it. A lost connection interrupts it
- * only: what is here already is not fetched again. Thread-safe; what it waits for, it does not block a thread for.
+ * One snapshot transfer from another node. The fetch opens a checkpoint on the source node, reads it with a few chunks
+ * in flight, and writes the chunks to the local checkpoint directory. It then commits the files as a local checkpoint
+ * and loads that checkpoint.
+ *
+ * <p>After a lost connection, the fetch resumes without reading the received chunks again. Thread-safe. No thread
+ * blocks while the fetch waits for the source.
  */
 final class SnapshotFetch {
 
@@ -43,14 +46,14 @@ final class SnapshotFetch {
     private final SnapshotFetcher.Loader loader;
     private final long startedNanos;
 
-    // All guarded by this.
+    // All of the following fields are guarded by this.
     private String source;
     private @Nullable String alternative;
     private long leastIndex;
     private SnapshotFetcher.@Nullable Callback callback;
     private @Nullable StagedCheckpoint staged;
     private long lease;
-    /** Of the opening: what belongs to an earlier one is ignored. */
+    /** The number of the current attempt to open the checkpoint. Replies to earlier attempts are ignored. */
     private int opening;
 
     private @Nullable Piece last;
@@ -81,7 +84,9 @@ final class SnapshotFetch {
         this.progressNanos = startedNanos;
     }
 
-    /** It is its turn. */
+    /**
+     * Starts the transfer. The fetcher calls this method when fewer than the maximum number of transfers are running.
+     */
     void begin() {
         synchronized (this) {
             begun = true;
@@ -95,9 +100,9 @@ final class SnapshotFetch {
     }
 
     /**
-     * Another leader offers the state: goes on with what is being fetched if it will do.
+     * Reuses this transfer for a new leader's offer of a snapshot, if the snapshot being fetched is recent enough.
      *
-     * @return false if it is over, or will not do
+     * @return false if the transfer has ended or its snapshot is too old
      */
     boolean goOn(String node, long newLeastIndex, SnapshotFetcher.Callback newCallback) {
         SnapshotFetcher.Callback old;
@@ -114,11 +119,11 @@ final class SnapshotFetch {
             leastIndex = newLeastIndex;
             callback = newCallback;
         }
-        old.failed(new IOException("another leader was asked for it"));
+        old.failed(new IOException("the snapshot was requested again from another leader"));
         return true;
     }
 
-    /** Gives up; the callback is told. */
+    /** Aborts the transfer and reports the failure to the callback. */
     void cancel(String reason) {
         end(null, new IOException(reason));
     }
@@ -163,9 +168,9 @@ final class SnapshotFetch {
                     return;
                 }
             }
-            end(null, new IOException("no checkpoint was made there in time"));
+            end(null, new IOException("the source node did not write a checkpoint in time"));
         } else if (status != SnapshotProtocol.OK || answer.remaining() < Long.BYTES) {
-            reopen(number, "it has no such replica");
+            reopen(number, "the source node has no such replica");
         } else {
             long newLease = answer.getLong();
             byte[] manifest = new byte[answer.remaining()];
@@ -187,14 +192,17 @@ final class SnapshotFetch {
         }
     }
 
-    /** Opens again in a moment, elsewhere if there is another leader by now; gives up if nothing has come for long. */
+    /**
+     * Opens the checkpoint again after a short delay, on the new leader if the leader has changed. Aborts the transfer
+     * if it has made no progress for too long.
+     */
     private void reopen(int number, String problem) {
         boolean giveUp;
         synchronized (this) {
             if (callback == null || number != opening) {
                 return;
             }
-            opening++; // what is still on the way is not waited for
+            opening++; // Ignore the replies that are still in flight.
             if (alternative != null) {
                 source = alternative;
                 alternative = null;
@@ -204,12 +212,12 @@ final class SnapshotFetch {
         if (giveUp) {
             end(null, new IOException(problem));
         } else {
-            LOG.debug("{}: fetching the state is interrupted: {}", GroupName.of(group), problem);
+            LOG.debug("{}: the snapshot transfer was interrupted and will resume: {}", GroupName.of(group), problem);
             host.timer.after(REOPEN_NANOS, this::openAgain);
         }
     }
 
-    /** Background. */
+    /** Prepares the local files for the given manifest and starts reading. Runs on a background thread. */
     private void stage(int number, long newLease, byte[] manifest) {
         try {
             StagedCheckpoint coming = directory.stage(manifest);
@@ -218,8 +226,8 @@ final class SnapshotFetch {
             synchronized (this) {
                 if (what.group() != group || what.index() < leastIndex) {
                     throw new IOException(
-                            "got the state of " + GroupName.of(what.group()) + " as of entry " + what.index()
-                                    + ", asked for " + GroupName.of(group) + " as of " + leastIndex + " at least");
+                            "received a snapshot of " + GroupName.of(what.group()) + " as of entry " + what.index()
+                                    + ", but requested " + GroupName.of(group) + " as of entry " + leastIndex + " or later");
                 }
                 if (callback == null || number != opening) {
                     return;
@@ -243,7 +251,7 @@ final class SnapshotFetch {
 
     // ---- reading
 
-    /** Asks for as many pieces as may be on the way. */
+    /** Requests missing chunks until the window is full, and completes the transfer when no chunk is missing. */
     private void ask(int number) {
         List<Piece> pieces = new ArrayList<>();
         String node;
@@ -262,7 +270,7 @@ final class SnapshotFetch {
             }
             if (pieces.isEmpty() && onTheWay == 0) {
                 complete = !incomplete;
-                incomplete = true; // only one thread gets here with it unset
+                incomplete = true; // Ensures that only one thread completes the transfer.
             }
             node = source;
             from = lease;
@@ -296,7 +304,7 @@ final class SnapshotFetch {
         });
     }
 
-    /** Background. */
+    /** Writes a received chunk and requests more. Runs on a background thread. */
     private void take(int number, Piece piece, byte[] bytes) {
         StagedCheckpoint coming;
         synchronized (this) {
@@ -308,7 +316,7 @@ final class SnapshotFetch {
         try {
             coming.write(piece.file(), piece.offset(), ByteBuffer.wrap(bytes, 1, piece.length()));
         } catch (IOException | RuntimeException e) {
-            end(null, e); // a full disk, for one: what has come is deleted
+            end(null, e); // For example, the disk is full. The received chunks are deleted.
             return;
         }
         synchronized (this) {
@@ -321,9 +329,9 @@ final class SnapshotFetch {
         ask(number);
     }
 
-    // ---- the end
+    // ---- completion
 
-    /** Background: everything is here. */
+    /** Verifies, commits and loads the snapshot after all chunks have arrived. Runs on a background thread. */
     private void complete(int number) {
         StagedCheckpoint coming;
         String node;
@@ -345,7 +353,7 @@ final class SnapshotFetch {
                     throw e;
                 }
                 LOG.warn(
-                        "{}: a part of the state came damaged, it is fetched again: {}",
+                        "{}: part of a snapshot arrived damaged and is fetched again: {}",
                         GroupName.of(group),
                         e.getMessage());
                 synchronized (this) {
@@ -356,7 +364,7 @@ final class SnapshotFetch {
                 return;
             }
             synchronized (this) {
-                staged = null; // it is a checkpoint now: nothing to delete
+                staged = null; // The files have become a checkpoint and must not be deleted.
             }
             closeLease(node, false);
             long committedNanos = host.nanos.getAsLong();
@@ -390,12 +398,12 @@ final class SnapshotFetch {
         host.calls.call(node, SnapshotProtocol.METHOD_CLOSE, request, CLOSE_TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
-                // The files may go there.
+                // The source has released the checkpoint's files.
             }
 
             @Override
             public void failure(RpcFailure failure) {
-                // They may go in a while.
+                // The source releases the files when the snapshot lease expires.
             }
         });
     }
@@ -424,7 +432,7 @@ final class SnapshotFetch {
         } else if (loaded != null) {
             told.fetched(loaded);
         } else {
-            told.failed(cause == null ? new IOException("unknown") : cause);
+            told.failed(cause == null ? new IOException("the snapshot transfer failed for an unknown reason") : cause);
         }
     }
 
@@ -432,7 +440,7 @@ final class SnapshotFetch {
         try {
             rest.abandon();
         } catch (IOException e) {
-            LOG.warn("{}: what was fetched of a state could not be deleted: {}", GroupName.of(group), e.toString());
+            LOG.warn("{}: the files of an aborted snapshot transfer could not be deleted: {}", GroupName.of(group), e.toString());
         }
     }
 }

@@ -10,25 +10,25 @@ import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
-/** Fetches the states of groups from other nodes, a few at a time. Thread-safe. */
+/** Fetches snapshots from other nodes and limits the number of concurrent transfers. Thread-safe. */
 public final class SnapshotFetcher {
 
-    /** As many as there are threads to write them: more would only all be late. */
+    /** Equals the number of threads that write snapshots. More concurrent transfers would only slow each other down. */
     private static final int MAX_RUNNING = 2;
 
-    /** Calls other nodes, without blocking. */
+    /** Sends RPCs to other nodes without blocking. */
     @FunctionalInterface
     public interface Calls {
         /** See {@code NodeRpc.call}. */
         void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }
 
-    /** Reads a checkpoint of the own directory into memory. */
+    /** Loads a checkpoint from the local directory into memory. */
     interface Loader {
         LoadedState load(CheckpointManifest manifest) throws IOException;
     }
 
-    /** Told the end of a fetch, exactly once, on any thread. */
+    /** Receives the result of a fetch, exactly once and on any thread. */
     interface Callback {
         void fetched(LoadedState state);
 
@@ -41,14 +41,17 @@ public final class SnapshotFetcher {
     private final ArrayDeque<SnapshotFetch> waiting = new ArrayDeque<>();
     private int running;
 
-    /** @param nanos the monotonic clock */
+    /** Creates a fetcher. {@code nanos} is the monotonic clock. */
     public SnapshotFetcher(Calls calls, Timer timer, LongSupplier nanos) {
         this.calls = calls;
         this.timer = timer;
         this.nanos = nanos;
     }
 
-    /** Begins to fetch, when it is its turn; {@code background} writes files and reads checkpoints. */
+    /**
+     * Starts a fetch, or queues it if too many fetches are running. {@code background} writes the files and loads the
+     * checkpoint.
+     */
     SnapshotFetch fetch(
             String node,
             int group,
@@ -73,7 +76,7 @@ public final class SnapshotFetcher {
         return fetch;
     }
 
-    /** A fetch that had begun is over. */
+    /** Records that a running fetch has ended, and starts the next queued fetch. */
     void ended() {
         SnapshotFetch next;
         synchronized (this) {

@@ -5,16 +5,17 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.nio.ByteBuffer;
 
 /**
- * The RPC messages of a snapshot transfer: the receiver opens a checkpoint, gets its manifest and a lease on its files,
- * and reads them in pipelined chunks. All calls are of the fetching side.
+ * The RPC messages of a snapshot transfer. The receiver sends all requests. It opens a checkpoint and gets the manifest
+ * and a snapshot lease, which keeps the source from deleting the files. It then reads the files in pipelined chunks and
+ * closes the snapshot lease.
  *
  * <pre>
  * open:  version u8 = 1 | group i32 | leastIndex i64 | haveIndex i64
- *        answer: status u8 | if OK: lease i64 | manifest
+ *        reply: status u8 | if OK: lease i64 | manifest
  * read:  version u8 = 1 | lease i64 | file i32 | offset i64 | length i32
- *        answer: status u8 | if OK: the bytes
- * close: version u8 = 1 | lease i64 | damaged u8: whether what came is not what the manifest says, time and again
- *        answer: empty
+ *        reply: status u8 | if OK: the bytes
+ * close: version u8 = 1 | lease i64 | damaged u8: whether the data repeatedly failed to match the manifest
+ *        reply: empty
  * </pre>
  */
 final class SnapshotProtocol {
@@ -23,15 +24,15 @@ final class SnapshotProtocol {
     static final int METHOD_READ = 33;
     static final int METHOD_CLOSE = 34;
 
-    /** No such replica, or no such lease any more. */
+    /** The source has no replica of the group, or the snapshot lease has ended. */
     static final byte GONE = 0;
 
     static final byte OK = 1;
 
-    /** A checkpoint is being made: ask again in a moment. */
+    /** The source is writing a checkpoint. The receiver should retry shortly. */
     static final byte LATER = 2;
 
-    /** The file cannot be read. */
+    /** The source cannot read the file. */
     static final byte FAILED = 3;
 
     private static final byte VERSION = 1;
@@ -39,11 +40,12 @@ final class SnapshotProtocol {
     private SnapshotProtocol() {}
 
     /**
-     * Asks for a checkpoint.
+     * A request to open a checkpoint.
      *
-     * @param group of this group
-     * @param leastIndex that reaches at least so far
-     * @param haveIndex the one of which a part is here already, if it is still there; -1 if there is none
+     * @param group the group whose checkpoint is requested
+     * @param leastIndex the lowest acceptable log index of the checkpoint
+     * @param haveIndex the index of a checkpoint that the receiver has partly fetched, or -1 if there is none; the
+     *     source prefers this checkpoint if it still exists
      */
     record Open(int group, long leastIndex, long haveIndex) {
 
@@ -61,12 +63,12 @@ final class SnapshotProtocol {
     }
 
     /**
-     * Asks for a piece of a file.
+     * A request for one chunk of a file.
      *
-     * @param lease what {@link Open} gave
-     * @param file the file's place in the manifest
-     * @param offset in bytes
-     * @param length in bytes
+     * @param lease the snapshot lease from the reply to {@link Open}
+     * @param file the position of the file in the manifest
+     * @param offset the offset in the file, in bytes
+     * @param length the length of the chunk, in bytes
      */
     record Read(long lease, int file, long offset, int length) {
 
@@ -87,10 +89,10 @@ final class SnapshotProtocol {
     }
 
     /**
-     * Ends a lease.
+     * A request to end a snapshot lease.
      *
-     * @param lease what {@link Open} gave
-     * @param damaged whether what came is not what the manifest says, time and again
+     * @param lease the snapshot lease from the reply to {@link Open}
+     * @param damaged whether the received data repeatedly failed to match the manifest
      */
     record Close(long lease, boolean damaged) {
 

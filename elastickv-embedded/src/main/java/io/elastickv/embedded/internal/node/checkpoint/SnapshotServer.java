@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves this node's checkpoints to other nodes, rate-limited so that clients are not slowed down. A checkpoint that is
- * being read is kept, and the log after it, until its reader is done and had some time to catch up; or until nothing
- * was heard of it for a while. Thread-safe.
+ * Serves this node's checkpoints to other nodes, at a limited rate so that clients are not slowed down. A reader holds
+ * a snapshot lease, which retains the checkpoint and the log entries after it. The snapshot lease ends when the reader
+ * has finished and has had time to catch up, or when the reader has sent no request for 30 seconds. Thread-safe.
  */
 public final class SnapshotServer {
 
@@ -63,13 +63,13 @@ public final class SnapshotServer {
     private final AtomicLong nextLease;
 
     /**
-     * Makes it; {@link #register} lets it answer.
+     * Creates a server, which answers no requests until {@link #register} is called.
      *
-     * @param shards the checkpoints of the replicas on this node
-     * @param wanted told the group of which somebody needs a newer checkpoint than there is
-     * @param readers reads files
+     * @param shards returns the checkpoints of a local replica, or null if the group has no replica on this node
+     * @param wanted is called with a group for which a reader needs a newer checkpoint
+     * @param readers the executor that reads files
      * @param nanos the monotonic clock
-     * @param bytesPerSecond how much it reads for others
+     * @param bytesPerSecond the maximum rate at which checkpoints are read for other nodes
      */
     public SnapshotServer(
             IntFunction<@Nullable ShardCheckpoints> shards,
@@ -86,18 +86,18 @@ public final class SnapshotServer {
         this.nanos = nanos;
         this.pacer = new RateLimiter(bytesPerSecond, nanos);
         this.figures = figures;
-        // Not those of before a restart, of which a reader may still ask.
+        // Avoid reusing the ids from before a restart, because a reader may still send them.
         this.nextLease = new AtomicLong(nanos.getAsLong());
     }
 
-    /** Answers calls from now on. */
+    /** Registers the server's RPC handlers. */
     public void register(BiConsumer<Integer, RpcHandler> handlers) {
         handlers.accept(SnapshotProtocol.METHOD_OPEN, this::open);
         handlers.accept(SnapshotProtocol.METHOD_READ, this::read);
         handlers.accept(SnapshotProtocol.METHOD_CLOSE, this::close);
     }
 
-    /** Ends the leases of which nothing was heard for long. To be called every second or so. */
+    /** Ends the snapshot leases that have expired. Must be called about once a second. */
     public void expireLeases() {
         long now = nanos.getAsLong();
         for (Lease lease : leases.values()) {
@@ -134,7 +134,7 @@ public final class SnapshotServer {
         }
         for (Lease earlier : leases.values()) {
             if (earlier.group == open.group() && earlier.reader.equals(from)) {
-                end(earlier); // it has begun anew
+                end(earlier); // The reader has restarted its transfer.
             }
         }
         CheckpointManifest manifest = hold.manifest();
@@ -161,7 +161,7 @@ public final class SnapshotServer {
     private void read(String from, ByteBuffer payload, Responder responder) {
         SnapshotProtocol.Read read = SnapshotProtocol.Read.decode(payload);
         if (read.length() < 0 || read.length() > MAX_READ_BYTES) {
-            throw new IllegalArgumentException(read.length() + " bytes, at most " + MAX_READ_BYTES + " are possible");
+            throw new IllegalArgumentException("a snapshot chunk of " + read.length() + " bytes was requested, but the limit is " + MAX_READ_BYTES);
         }
         long waitNanos = pacer.reserve(read.length());
         Runnable answer = () -> run(() -> answerRead(read, responder));
@@ -205,20 +205,23 @@ public final class SnapshotServer {
         } else if (lease != null) {
             lease.hold.close();
             lease.checkpoints.readers().loads(lease.id);
-            // It loads what it has fetched, and then asks for the log after it.
+            // Retain the log while the reader loads the snapshot, because the reader needs the following entries next.
             lease.endNanos = nanos.getAsLong()
                     + StateReaders.patienceNanos(lease.hold.manifest().totalBytes());
         }
         responder.reply(new byte[0]);
     }
 
-    /** A reader says that what it got is damaged: if it is the checkpoint itself, another one has to be made. */
+    /**
+     * Verifies a checkpoint after a reader has reported corrupt data, and requests a new checkpoint if the local files
+     * are corrupt.
+     */
     private void verify(Lease lease) {
         try {
             lease.checkpoints.directory().verify(lease.hold.manifest());
         } catch (IOException e) {
             LOG.error(
-                    "{}: a checkpoint here is damaged, another one is made: {}",
+                    "{}: a local checkpoint is damaged, so a new checkpoint is written; check the disk: {}",
                     GroupName.of(lease.group),
                     e.getMessage());
             wanted.accept(lease.group);
@@ -231,7 +234,7 @@ public final class SnapshotServer {
         try {
             readers.execute(task);
         } catch (RejectedExecutionException e) {
-            LOG.debug("the node is closing, a call is not answered", e);
+            LOG.debug("a snapshot request is not answered because the node is closing", e);
         }
     }
 

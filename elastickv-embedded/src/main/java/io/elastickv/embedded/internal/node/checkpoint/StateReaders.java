@@ -7,16 +7,17 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes that get the state of a replica here, and how far each is: a large state takes minutes, and whoever waits
- * for the new replica has to know whether it comes. What cannot be measured, it is given time for by the size of the
- * state. Thread-safe.
+ * Tracks the nodes that are fetching a snapshot of a local replica, and their progress. Transferring a large state
+ * takes minutes, and a caller that waits for the new replica must know whether the transfer is advancing. Writing and
+ * loading a checkpoint report no progress, so those phases get a time allowance that grows with the size of the state.
+ * Thread-safe.
  */
 public final class StateReaders {
 
-    /** What making and loading a state takes besides what its size does. */
+    /** The fixed part of the time allowance for writing or loading a checkpoint. */
     private static final long LEAST_NANOS = 30_000_000_000L;
 
-    /** Slower than any disk that one would store data on. */
+    /** The throughput that the time allowance assumes. It is lower than that of any disk suitable for storing data. */
     private static final long BYTES_PER_SECOND = 8 << 20;
 
     private static final long STEP_SECONDS = 5;
@@ -26,7 +27,7 @@ public final class StateReaders {
         final long index;
         final long totalBytes;
         final AtomicLong bytes = new AtomicLong();
-        /** Since when it has all of it. */
+        /** The time at which the node finished fetching and started loading, or null while it is still fetching. */
         volatile @Nullable Long loadsSinceNanos;
 
         Reader(String node, long index, long totalBytes) {
@@ -40,26 +41,26 @@ public final class StateReaders {
 
     private final LongSupplier nanos;
     private final Map<Long, Reader> readers = new ConcurrentHashMap<>();
-    /** Those for whom a checkpoint has to be made first, by node. */
+    /** The nodes that are waiting for a checkpoint to be written, by name. */
     private final Map<String, Waiting> waiting = new ConcurrentHashMap<>();
 
     StateReaders(LongSupplier nanos) {
         this.nanos = nanos;
     }
 
-    /** How long making or loading a state of this size may take. */
+    /** Returns the time allowance for writing or loading a checkpoint of the given size, in nanoseconds. */
     static long patienceNanos(long bytes) {
         return LEAST_NANOS + bytes / BYTES_PER_SECOND * 1_000_000_000L;
     }
 
-    /** There is nothing yet that the node could read; it asks again every now and then. */
+    /** Records that the node is waiting for a checkpoint to be written. The node repeats its request periodically. */
     void waits(String node) {
         long now = nanos.getAsLong();
         waiting.values().removeIf(other -> now - other.lastNanos > LEAST_NANOS);
         waiting.compute(node, (key, before) -> new Waiting(before == null ? now : before.sinceNanos, now));
     }
 
-    /** The node reads the checkpoint of entry {@code index} from now on. */
+    /** Records that the node has started reading the checkpoint at log index {@code index}. */
     void begins(long lease, String node, long index, long totalBytes) {
         waiting.remove(node);
         readers.put(lease, new Reader(node, index, totalBytes));
@@ -72,7 +73,7 @@ public final class StateReaders {
         }
     }
 
-    /** The node has all of it, and loads it. */
+    /** Records that the reader has fetched the whole snapshot and is loading it. */
     void loads(long lease) {
         Reader reader = readers.get(lease);
         if (reader != null && reader.loadsSinceNanos == null) {
@@ -80,7 +81,7 @@ public final class StateReaders {
         }
     }
 
-    /** The node goes on with what it has loaded. */
+    /** Records that the node has loaded the snapshot and is following the log again. */
     void follows(String node) {
         readers.values().removeIf(reader -> reader.loadsSinceNanos != null && reader.node.equals(node));
     }
@@ -89,7 +90,7 @@ public final class StateReaders {
         readers.remove(lease);
     }
 
-    /** The least index of a checkpoint that is being read, {@link Long#MAX_VALUE} if there is none. */
+    /** Returns the lowest index of a checkpoint that is being read, or {@link Long#MAX_VALUE} if there is none. */
     long leastIndex() {
         long least = Long.MAX_VALUE;
         for (Reader reader : readers.values()) {
@@ -99,10 +100,11 @@ public final class StateReaders {
     }
 
     /**
-     * How far the node is, for people; another text each time as long as it gets further, or may.
+     * Returns a human-readable description of the node's progress. The text keeps changing while the transfer advances
+     * or its time allowance lasts, so an unchanged text indicates a stalled transfer.
      *
-     * @param stateBytes about how large a checkpoint will be, if one has to be made
-     * @return empty if it gets no state from here
+     * @param stateBytes the approximate size of the checkpoint, if a checkpoint must be written first
+     * @return the description, or an empty string if the node is not fetching a snapshot from this replica
      */
     public String progressOf(String node, long stateBytes) {
         long now = nanos.getAsLong();

@@ -1,5 +1,6 @@
 /**
- * When a node writes checkpoints, and how a replica that is too far behind fetches one from another node (ADR 0008).
+ * Schedules the checkpoints of a node, and transfers a checkpoint as a snapshot to a replica that is too far behind to
+ * catch up from the log (ADR 0008).
  */
 @NullMarked
 package io.elastickv.embedded.internal.node.checkpoint;
