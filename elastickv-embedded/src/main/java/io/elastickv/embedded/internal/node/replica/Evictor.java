@@ -20,29 +20,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes expired keys of the shards that are led here. Nobody sees them any more, so there is no hurry: to find them
- * is a pass over all keys that share a bucket with one that is due, and after each look there is a pause in proportion.
- * Thread-safe.
+ * Deletes the expired keys of the shards that this node leads. Expired keys are already invisible to readers, so
+ * deleting them is not urgent. Finding them requires a scan of every bucket that contains an expired key, so each scan
+ * is followed by a pause proportional to its duration. Thread-safe.
  */
 public final class Evictor {
 
     private static final Logger LOG = LoggerFactory.getLogger(Evictor.class);
     private static final long POLL_MILLIS = 100;
 
-    /** Of one shard in one look: some megabytes. */
+    /** The maximum number of keys collected from one shard in one scan. They occupy a few megabytes. */
     private static final int MOST_KEYS = 100_000;
 
-    /** Of one entry in the log. */
+    /** The maximum number of keys in one log entry. */
     private static final int KEYS_OF_A_COMMAND = 1_000;
 
     private static final long BYTES_OF_A_COMMAND = 8 << 20;
 
     /**
-     * A pause is so many times as long as the look before it: 5 % of a processor at most, unless too many keys expire.
+     * The length of a pause as a multiple of the preceding scan. This limits scans to 5 % of a processor, unless keys
+     * expire faster than they are deleted.
      */
     private static final int PAUSES = 19;
 
-    /** However long a look took: perhaps the process stood still. */
+    /** The maximum pause. A scan may seem to take very long if the process was suspended during the scan. */
     private static final long LONGEST_PAUSE_NANOS = 5_000_000_000L;
 
     private final Collection<ShardHost> shards;
@@ -54,10 +55,10 @@ public final class Evictor {
     private volatile long restUntilNanos;
 
     /**
-     * Does nothing yet.
+     * Creates an evictor, which does nothing until {@link #begin} is called.
      *
-     * @param shards the replicas here, as they come and go
-     * @param readers does the looking
+     * @param shards a live view of the replicas on this node
+     * @param readers runs the scans
      */
     public Evictor(Collection<ShardHost> shards, Executor readers, LongSupplier wallMillis, LongSupplier nanos) {
         this.shards = shards;
@@ -67,7 +68,9 @@ public final class Evictor {
         this.restUntilNanos = nanos.getAsLong();
     }
 
-    /** Begins to look every now and then, while {@code open} says that the node takes part. */
+    /**
+     * Schedules periodic scans, which run only while {@code open} reports that the node is taking part in the cluster.
+     */
     public void begin(NodeThreads threads, BooleanSupplier open) {
         threads.every(POLL_MILLIS, () -> {
             if (open.getAsBoolean()) {
@@ -76,7 +79,7 @@ public final class Evictor {
         });
     }
 
-    /** Looks for expired keys unless that is going on, or was done too recently. */
+    /** Starts a scan for expired keys, unless a scan is in progress or the pause after the last scan has not ended. */
     void poll() {
         if (nanos.getAsLong() - restUntilNanos < 0) {
             return;
@@ -102,7 +105,7 @@ public final class Evictor {
             try {
                 behind |= evict(host) == MOST_KEYS;
             } catch (RuntimeException | Error e) {
-                // Such as a replica that was closed meanwhile; the others must have their turn.
+                // For example, the replica was closed in the meantime. The other shards must still be scanned.
                 LOG.debug(
                         "expired keys of {} are not deleted now",
                         GroupName.of(host.group().groupId()),
@@ -130,8 +133,8 @@ public final class Evictor {
     }
 
     /**
-     * Has the first of these keys deleted, then the others; on the loop. What does not work is found again by the next
-     * look.
+     * Proposes the deletion of the keys, one batch after another. If a batch fails, the next scan finds its keys again.
+     * Runs on the shard's event loop.
      */
     private void propose(ShardHost host, List<byte[]> keys) {
         List<byte[]> first = first(keys);

@@ -18,12 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the leader of each group, from local replicas and from the loss of peers. The routes follow it, and the
- * application's listeners hear of it. Thread-safe.
+ * Tracks the leader of each group, based on reports from local replicas and on lost connections to peers. Updates the
+ * routes and notifies the application's listeners when a leader changes. Thread-safe.
  */
 public final class LeaderTracker implements GroupListener {
 
-    /** Told which members a group with a replica here has for sure; on the group's loop. */
+    /** Receives the committed members of a group that has a replica on this node. Called on the group's event loop. */
     public interface MembersListener {
         void committed(int groupId, Configuration configuration);
     }
@@ -39,8 +39,10 @@ public final class LeaderTracker implements GroupListener {
     private final Runnable tellOthers;
 
     /**
-     * @param hosts the open replicas by group; others change it
-     * @param tellOthers has the other nodes told soon what this one leads
+     * Creates a tracker.
+     *
+     * @param hosts a live view of the open replicas, by group
+     * @param tellOthers schedules a status message that reports to the other nodes which groups this node leads
      */
     public LeaderTracker(
             String self,
@@ -88,8 +90,8 @@ public final class LeaderTracker implements GroupListener {
     }
 
     /**
-     * The node {@code peer} is not reachable any more: it leads nothing as far as is known here, unless a replica here
-     * says so.
+     * Handles the loss of the connection to {@code peer} by forgetting that the peer leads any shard. Shards with a
+     * local replica are skipped, because that replica reports their leader.
      */
     public void peerLost(String peer) {
         RouteTable table = router.table();
@@ -103,8 +105,9 @@ public final class LeaderTracker implements GroupListener {
     }
 
     /**
-     * From now on this node knows of the shard what others tell. What its replica said last may never have been true
-     * since, and would stand for ever if the shard has no leader now.
+     * Handles the removal of the local replica of a shard, after which this node depends on other nodes for the shard's
+     * leader. Forgets the leader that the replica last reported, unless that leader's status confirms it. A stale
+     * leader would otherwise stay in the route forever if the shard has no leader.
      */
     public void replicaGone(int shard) {
         ShardRoute route = router.route(shard);
@@ -117,7 +120,7 @@ public final class LeaderTracker implements GroupListener {
         }
     }
 
-    /** Tells the application's listeners what a route has learned. */
+    /** Notifies the application's listeners of a shard's new leader, or that the shard has no leader. */
     public void announce(int shard, long term, @Nullable String leader) {
 
         ShardInfo.State state = leader == null ? ShardInfo.State.NO_LEADER : ShardInfo.State.SERVING;
@@ -127,7 +130,7 @@ public final class LeaderTracker implements GroupListener {
                 new ClusterEvent.ShardStateChanged(shard, state));
     }
 
-    /** The catalog is no shard, and nothing that applications wait for. */
+    /** Fires the events unless they concern the catalog, which is not a shard and is of no interest to applications. */
     private void tell(int group, ClusterEvent... news) {
         if (group != Catalog.GROUP) {
             events.fire(news);

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Raft groups with a replica on this node, as they meet the other nodes: brings each on its loop the messages for
- * it and the news of peers, and takes all of them out of their groups when the node ends. Thread-safe.
+ * Connects the Raft groups that have a replica on this node to the other nodes. Passes incoming messages and changes in
+ * peer connectivity to each group on its event loop, and stops all groups when the node closes. Thread-safe.
  */
 public final class LocalGroups {
 
@@ -29,29 +29,29 @@ public final class LocalGroups {
     private final Map<Integer, ShardHost> hosts;
     private volatile boolean ended;
 
-    /** @param hosts the open replicas by group; others change it */
+    /** Creates an instance. {@code hosts} is a live view of the open replicas, by group. */
     public LocalGroups(String self, Map<Integer, ShardHost> hosts) {
         this.self = self;
         this.hosts = hosts;
     }
 
-    /** Takes a message of the node {@code from}; {@code payload} is only read during the call. */
+    /** Delivers a message from the node {@code from} to its group. {@code payload} is read only during this call. */
     public void receive(String from, int groupId, ByteBuffer payload) {
         ShardHost host = hosts.get(groupId);
         if (host == null) {
-            return; // not open yet: Raft repeats what matters
+            return; // The replica is not open yet. Raft retransmits the messages that matter.
         }
         String sender;
         RaftMessage message;
         try {
             sender = host.frames().sender(from, payload);
             if (sender == null) {
-                return; // for a replica that was here before, or is not here yet
+                return; // The message is for an earlier or a future replica on this node.
             }
             message = RaftMessageCodec.decode(payload);
         } catch (MalformedMessageException e) {
             LOG.warn(
-                    "node {}: a message of node {} for {} cannot be read: {}",
+                    "node {}: dropped a malformed message from node {} for {}: {}",
                     self,
                     from,
                     GroupName.of(groupId),
@@ -59,18 +59,23 @@ public final class LocalGroups {
             return;
         }
         if (ended) {
-            return; // what still arrives meanwhile is as good as lost
+            return; // The node is closing, so treat the message as lost.
         }
         host.loop().executeUnlessEnded(() -> host.group().receive(sender, message));
     }
 
-    /** The replica of {@code shard} as exports see it; null if there is none. */
+    /**
+     * Returns the interface through which an export reads the local replica of {@code shard}, or null if there is none.
+     */
     public @Nullable ExportableShard exportable(int shard) {
         ShardHost host = hosts.get(shard);
         return host == null ? null : host.exportable();
     }
 
-    /** Whether there are shards here, and all are quiescent. The catalog never is. */
+    /**
+     * Returns whether this node has at least one shard and all of its shards are quiescent. The catalog, which is never
+     * quiescent, is ignored.
+     */
     public boolean areQuiescent() {
         boolean any = false;
         for (ShardHost host : hosts.values()) {
@@ -83,14 +88,14 @@ public final class LocalGroups {
         return any;
     }
 
-    /** Tells all groups whether {@code peer} can be reached. */
+    /** Notifies all groups that {@code peer} has become reachable or unreachable. */
     public void peerReachable(String peer, boolean reachable) {
         for (ShardHost host : hosts.values()) {
             host.loop().executeUnlessEnded(() -> host.group().peerReachable(peer, reachable));
         }
     }
 
-    /** Tells all groups that {@code peer} is being closed. */
+    /** Notifies all groups that {@code peer} is shutting down. */
     public void peerLeaves(String peer) {
         for (ShardHost host : hosts.values()) {
             host.loop().executeUnlessEnded(() -> host.group().leadership().leaves(peer));
@@ -98,17 +103,17 @@ public final class LocalGroups {
     }
 
     /**
-     * So that nobody has to wait for an election because this node leaves in good order. Blocks until others lead, for
-     * 2 s at most.
+     * Transfers this node's leaderships to other nodes, so that an orderly shutdown does not make callers wait for an
+     * election. Blocks until other nodes have taken over, for at most 2 s.
      *
-     * @param staying the other nodes that are reachable now and not leaving as well
+     * @param staying returns the other nodes that are reachable and not shutting down
      */
     public void handLeadershipsOver(Supplier<List<String>> staying) {
         long deadlineNanos = System.nanoTime() + HAND_OVER_NANOS;
         boolean handing = false;
         while (System.nanoTime() - deadlineNanos < 0) {
             boolean waiting = false;
-            List<String> others = staying.get(); // anew: more may have begun to leave
+            List<String> others = staying.get(); // Query again, because more nodes may have started to shut down.
             for (ShardHost host : hosts.values()) {
                 if (host.group().status().role() == Role.LEADER && host.canBeServedBy(others)) {
                     waiting = true;
@@ -118,7 +123,8 @@ public final class LocalGroups {
             }
             try {
                 if (waiting || handing) {
-                    TimeUnit.MILLISECONDS.sleep(20); // once more at the end: the new leader may need this node's vote
+                    // Also sleep once after the last transfer, because the new leader may need this node's vote.
+                    TimeUnit.MILLISECONDS.sleep(20);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -131,7 +137,7 @@ public final class LocalGroups {
         }
     }
 
-    /** Has all groups end, each on its loop; does not wait for that. What the replicas hold is not freed. */
+    /** Closes each group asynchronously on its event loop. Does not free the replicas' memory. */
     public void end() {
         ended = true;
         for (ShardHost host : hosts.values()) {

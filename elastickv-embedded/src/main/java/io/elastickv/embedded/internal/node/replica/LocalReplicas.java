@@ -27,28 +27,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas on this node: those that its directory holds are opened at the start, others are made when a shard's
- * leader asks for it, and one that is no member of its group any more is removed with all its data.
+ * Manages the life cycle of the replicas on this node. The replicas in the data directory are opened at startup.
+ * Further replicas are created when a shard's leader requests them. A replica that is no longer a member of its group
+ * is removed together with its data.
  *
- * <p>The directory's file says what there is: it is written before a replica is made, and before the data of a removed
- * one is deleted, which is finished at the next start if need be. So a replica never starts anew under an identity that
- * may have promised something.
+ * <p>The replica list in the data directory is authoritative. The list is written before a replica is created and
+ * before the data of a removed replica is deleted. The next startup completes an interrupted deletion. A replica
+ * therefore never starts empty under an identity that may already have voted or acknowledged entries.
  *
- * <p>Changing methods block for the disk; they are called on the node's control thread, or before it runs.
+ * <p>Methods that change the set of replicas block on disk I/O. They are called on the node's control thread, or before
+ * that thread starts.
  */
 public final class LocalReplicas {
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
 
-    /** A leader that has had a replica made adds it at once, and asks for it again if it could not. */
+    /**
+     * How long a new replica may wait to be added to its group before it is considered abandoned. A leader adds a
+     * replica immediately after it was created, and requests the replica again if adding it failed.
+     */
     private static final long FORGOTTEN_NANOS = 10_000_000_000L;
 
     /**
-     * Where work runs that may block.
+     * The executors for work that may block.
      *
-     * @param freeing runs what may wait for readers
-     * @param opening reads the states of replicas from the disk, which may take minutes
-     * @param births makes replicas of what is split off: one at a time, and for nothing else, as callers wait for it
+     * @param freeing frees removed replicas, which may have to wait for readers
+     * @param opening reads the states of replicas from disk, which may take minutes
+     * @param births creates the child replicas after splits, one at a time; must run no other work, because callers
+     *     wait for the children
      */
     public record Workers(Executor freeing, Executor opening, Executor births) {}
 
@@ -64,13 +70,13 @@ public final class LocalReplicas {
     private final ReplicaRemoval removal;
     private final ReplicaRevival revival;
 
-    /** The replicas that are to go on as the only members of their groups, with the versions of these. */
+    /** The shards whose local replica is to continue as the only member, with the version of the new configuration. */
     private final Map<Integer, Long> alone = new ConcurrentHashMap<>();
 
     /**
-     * Nothing is open yet.
+     * Creates an instance with no open replicas.
      *
-     * @param requireCheckpoint has a checkpoint of a shard made soon, unless that is going on
+     * @param requireCheckpoint requests a checkpoint of a shard, unless one is already requested or in progress
      * @param nanos a monotonic clock
      */
     public LocalReplicas(
@@ -105,21 +111,22 @@ public final class LocalReplicas {
     }
 
     /**
-     * Makes the parts of the replicas that the directory holds; they do not take part yet. A directory that is new in
-     * the cluster gets what the layout says, durably; then the caller keeps the layout. Blocks for as long as it takes
-     * to read their states.
+     * Recovers the replicas in the data directory, but does not start them. For a directory that is new to the cluster,
+     * first stores the replica list that the layout specifies; the caller stores the layout afterwards. Blocks until
+     * the states of all replicas have been read.
      *
-     * @param known whether the directory had the layout already, so has been part of the cluster before
-     * @throws IllegalStateException if the directory's files contradict each other, or a replica cannot be made
-     * @throws java.io.UncheckedIOException if the directory's file cannot be written
+     * @param known whether the directory already contained the layout, which means that it has been part of the cluster
+     *     before
+     * @throws IllegalStateException if the directory's files contradict each other, or a replica cannot be recovered
+     * @throws java.io.UncheckedIOException if the replica list cannot be written
      */
     public synchronized List<ShardHost> recover(ClusterLayout layout, boolean known) {
         register.open(layout, known);
         removal.finish(register.gone());
         List<ShardHost> made = createAll(register.held().held().keySet());
         try {
-            // What a replay has split off is only known from the parent's log, which may go once it has a checkpoint.
-            // So before anybody is told that it is safe here.
+            // A child that the replay split off is recorded only in its parent's log, which may be truncated once the
+            // child has a checkpoint. The replica list must therefore be saved before any child is reported as durable.
             register.save();
         } catch (RuntimeException e) {
             made.forEach(ShardHost::close);
@@ -131,8 +138,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Makes the replicas of {@code shards}, parents before what was split off from them: their logs may have the
-     * beginning of the others, be they known here already or not.
+     * Creates the replicas of {@code shards}, each parent before its children. Replaying a parent's log may produce the
+     * initial state of a child, including a child that is not in the replica list yet.
      */
     private List<ShardHost> createAll(Set<Integer> shards) {
         List<ShardHost> made = new ArrayList<>();
@@ -160,7 +167,7 @@ public final class LocalReplicas {
                 made.addAll(factory.createAll(requests));
                 for (SplitOffs.Handed handed : splitOffs.waiting()) {
                     if (register.key(handed.shard()) != null) {
-                        continue; // comes in one of the next rounds
+                        continue; // The replica is already registered and is created in a later wave.
                     }
                     if (register.admit(handed)) {
                         left.add(handed.shard());
@@ -180,8 +187,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Whether a replica was noted whose beginning never came: its parent is yet to split it off, or got a later state
-     * without having done so.
+     * Returns whether a child replica is registered but never received its initial state. Either its parent has not
+     * applied the split yet, or the parent skipped the split by installing a later snapshot.
      */
     private boolean isYetToBegin(int shard) {
         return register.birth(shard).isSplitOff() && register.isUnwritten(shard) && !factory.hasCheckpoint(shard);
@@ -191,7 +198,10 @@ public final class LocalReplicas {
         births.born(shard);
     }
 
-    /** Sees to it that what was split off gets a checkpoint, and tells its parent of that; a few times a second. */
+    /**
+     * Requests checkpoints of new child replicas, and notifies each parent once its child is durable. Must be called a
+     * few times a second.
+     */
     public synchronized void lookAfterSplits() {
         births.lookAfter();
     }
@@ -201,22 +211,23 @@ public final class LocalReplicas {
         running.start(host, first);
     }
 
-    /** See {@link RunningReplicas#refresh}. Any thread. */
+    /** See {@link RunningReplicas#refresh}. May be called on any thread. */
     public void refresh(int shard) {
         running.refresh(shard);
     }
 
-    /** The key of the replica of {@code shard} here; null if there is none. */
+    /** Returns the key of the local replica of {@code shard}, or null if there is none. */
     public @Nullable ReplicaKey key(int shard) {
         return register.key(shard);
     }
 
     /**
-     * Makes a replica of {@code shard} for its leader, to become a learner under {@code key}.
+     * Creates a replica of {@code shard} at the request of its leader, which then adds it as a learner under {@code
+     * key}.
      *
-     * @param told how the shard began, as its leader knows; null for one that the cluster was formed with
-     * @return the key of the replica that is here: another one if there was one already
-     * @throws IllegalArgumentException if that cannot be now, with the reason
+     * @param told the shard's split origin as the leader knows it, or null for a shard that the cluster was formed with
+     * @return the key of the local replica, which differs from {@code key} if a replica already existed
+     * @throws IllegalArgumentException if the replica cannot be created at present; the message gives the reason
      */
     public synchronized ReplicaKey create(int shard, ReplicaKey key, @Nullable ShardBirth told) {
         ShardBirth birth = register.isOpen() ? register.birth(shard, told) : null;
@@ -230,10 +241,11 @@ public final class LocalReplicas {
         }
         if (births.isYetToBeSplitOff(birth)) {
             throw new IllegalArgumentException(
-                    "its replica of shard " + birth.parent() + " is yet to split off shard " + shard);
+                    "its replica of shard " + birth.parent() + " has not yet split off shard " + shard);
         }
         if (present != null) {
-            // Noted at a split that this directory's parent has left out since: it never promised anything.
+            // The replica was registered for a split that the local parent has since skipped. It has never voted or
+            // acknowledged an entry.
             start(factory.create(register.request(shard, null), Math.max(1, hosts.size())), group -> {});
             return present;
         }
@@ -248,29 +260,29 @@ public final class LocalReplicas {
         try {
             host = factory.create(register.request(shard, null), Math.max(1, hosts.size()));
         } catch (RuntimeException e) {
-            // It has promised nothing yet, so the key may be tried again.
+            // The replica has not voted or acknowledged an entry, so its key may be used again.
             register.undo(before);
             throw e;
         }
         start(host, group -> {});
-        LOG.info("node {}: a replica of {} is made here, {}", self, GroupName.of(shard), key.text());
+        LOG.info("node {}: created a replica of {} with key {}", self, GroupName.of(shard), key.text());
         return key;
     }
 
     /**
-     * Lets the replica of {@code shard} go on as the only member of its group, soon: it is opened anew for that. See
-     * {@code Survivors}.
+     * Schedules the local replica of {@code shard} to be reopened as the only member of its group. See {@code
+     * Survivors}.
      *
-     * @param version that of its new members
-     * @return false if it is going to already
+     * @param version the version of the new configuration
+     * @return false if this was already scheduled
      */
     public boolean goOnAlone(int shard, long version) {
         return alone.putIfAbsent(shard, version) == null;
     }
 
     /**
-     * Opens replicas anew that have failed, or are to go on alone, in the background; to be called a few times a
-     * second.
+     * Reopens, in the background, the replicas that have failed or are to continue as the only member of their group.
+     * Must be called a few times a second.
      */
     public synchronized void reviveFailed() {
         Set<Integer> neededParents = neededParents();
@@ -289,7 +301,7 @@ public final class LocalReplicas {
         running.end(host, stop -> revival.open(host, stop, failed -> replace(failed, handed)));
     }
 
-    /** The shards of whose logs a failed replica has to be made again. */
+    /** Returns the shards whose log must be replayed to recreate a failed child replica. */
     private Set<Integer> neededParents() {
         Set<Integer> parents = new TreeSet<>();
         for (ShardHost host : hosts.values()) {
@@ -300,7 +312,7 @@ public final class LocalReplicas {
         return parents;
     }
 
-    /** Makes another replica; from what its parent {@code handed} over, if that is not null. */
+    /** Creates the replica that replaces {@code failed}. If {@code handed} is not null, starts from that state. */
     private void replace(ShardHost failed, SplitOffs.@Nullable Handed handed) {
         int shard = failed.group().groupId();
         Long version = ReplicaRevival.hasStateOfItsOwn(failed) ? alone.get(shard) : null;
@@ -315,7 +327,7 @@ public final class LocalReplicas {
         boolean started = false;
         try {
             synchronized (this) {
-                // There must never be two of one group.
+                // A group must never have two running replicas on one node.
                 if (hosts.get(shard) == failed) {
                     start(host, group -> {});
                     if (version != null) {
@@ -331,7 +343,7 @@ public final class LocalReplicas {
         }
     }
 
-    /** Removes the replicas that are no members of their groups any more; to be called a few times a second. */
+    /** Removes the replicas that are no longer members of their groups. Must be called a few times a second. */
     public synchronized void removeFormerMembers() {
         if (!register.isOpen()) {
             return;
@@ -348,15 +360,15 @@ public final class LocalReplicas {
                     && !running.isYetToStart(shard)
                     && isForgotten(host, shard, committed, entry.getValue())) {
                 LOG.info(
-                        "node {}: the replica of {} was asked for, but has not become a member",
+                        "node {}: removing the replica of {}, which a leader requested but never added to the group",
                         self,
                         GroupName.of(shard));
                 removal.begin(shard);
                 register.removeUnused(shard);
                 delete(shard);
             } else if (committed != null && !running.isYetToStart(shard) && isGone(committed, entry.getValue())) {
-                // A leader that has removed itself still hands its leadership over; a parent stays until its log is not
-                // needed for what it split off.
+                // A leader that has removed itself must first transfer its leadership. A parent must stay until its
+                // children no longer need its log.
                 boolean needed = host != null
                         && (host.group().status().role() == Role.LEADER
                                 || !host.stateMachine().unsafeChildren().isEmpty());
@@ -368,14 +380,15 @@ public final class LocalReplicas {
     }
 
     /**
-     * Removes what is here of a shard that is gone for good, as it owns nothing any more; no replica of it is made
-     * again.
+     * Removes the local replica of a shard that is permanently gone because it owns no slots. No replica of the shard
+     * is ever created on this node again.
      *
-     * @return what is still to be waited for; null if nothing is here
+     * @return a description of the condition that delays the removal, or null if nothing of the shard is left on this
+     *     node
      */
     public synchronized @Nullable String removeShard(int shard) {
         if (!register.isOpen()) {
-            return "it is not open";
+            return "its replicas are not open yet";
         }
         if (revival.isGoingOn(shard)) {
             return "its replica of shard " + shard + " is being opened again";
@@ -388,7 +401,7 @@ public final class LocalReplicas {
                 return "its replica of shard " + shard + " owns slots";
             }
             if (!host.stateMachine().unsafeChildren().isEmpty()) {
-                return "what was split off from shard " + shard + " has no checkpoint yet";
+                return "a shard that was split off from shard " + shard + " has no checkpoint yet";
             }
         }
         if (!register.isGoneForGood(shard)) {
@@ -397,15 +410,15 @@ public final class LocalReplicas {
         return removal.isGoingOn(shard) ? "its replica of shard " + shard + " is being deleted" : null;
     }
 
-    /** Whether {@code shard} owns nothing and never will, as this node was told; any thread. */
+    /** Returns whether this node was notified that {@code shard} is permanently gone. May be called on any thread. */
     public boolean isGoneForGood(int shard) {
         return register.isOpen() && register.isGoneForGood(shard);
     }
 
     /**
-     * Whether it was made for a leader that has not added it then, such as because the answer came too late: nothing
-     * was ever written of it, and nobody leads it. Without a host it could not be made, and that could not be taken
-     * back.
+     * Returns whether a replica was created for a leader that never added it to the group, for example because the
+     * reply arrived too late. Such a replica has written nothing and knows no leader. {@code host} is null if creating
+     * the replica failed and its registration could not be undone.
      */
     private boolean isForgotten(@Nullable ShardHost host, int shard, Configuration committed, ReplicaKey key) {
         return key.version() > committed.version()
@@ -430,7 +443,7 @@ public final class LocalReplicas {
         removal.begin(shard);
         register.remove(shard, version);
         LOG.info(
-                "node {}: the replica of {} was removed from its group, its data is deleted",
+                "node {}: the replica of {} was removed from its group, so its data is deleted",
                 self,
                 GroupName.of(shard));
         delete(shard);

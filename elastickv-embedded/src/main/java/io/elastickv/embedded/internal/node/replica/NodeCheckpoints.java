@@ -21,7 +21,7 @@ import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Wires a node's checkpointer, snapshot server and snapshot fetcher. Thread-safe. */
+/** Creates and connects a node's checkpointer, snapshot server and snapshot fetcher. Thread-safe. */
 public final class NodeCheckpoints {
 
     public static final long POLL_MILLIS = 100;
@@ -47,7 +47,7 @@ public final class NodeCheckpoints {
             Map<Integer, ShardHost> shards) {
         this.config = config;
         if (config.storage().acceptMemoryLoss()) {
-            warnAtNanos += WARN_NANOS; // most often they have a leader by then
+            warnAtNanos += WARN_NANOS; // Delay the warning, because the groups usually have a leader by then.
         }
         this.log = log;
         this.threads = threads;
@@ -93,8 +93,8 @@ public final class NodeCheckpoints {
     }
 
     /**
-     * See {@link Checkpointer#spare}; groups that must not have one before what they split off is safe are spared
-     * anyway.
+     * See {@link Checkpointer#spare}. Also prevents checkpoints of a group whose split-off children are not durable
+     * yet.
      */
     public void spare(IntPredicate byOthers) {
         checkpointer.spare(group -> byOthers.test(group) || hasUnsafeChildren(group));
@@ -105,26 +105,29 @@ public final class NodeCheckpoints {
         return host != null && !host.stateMachine().unsafeChildren().isEmpty();
     }
 
-    /** Has a checkpoint of {@code group} made soon, unless that is going on. */
+    /** Requests a checkpoint of {@code group}, unless one is already requested or in progress. */
     public void require(int group) {
         if (!checkpointer.attendsTo(group)) {
             checkpointer.requestUnhurried(group);
         }
     }
 
-    /** Begins nothing more. */
+    /** Stops starting checkpoints. */
     public void close() {
         checkpointer.close();
     }
 
-    /** Does what is due; every {@value #POLL_MILLIS} ms, by one thread at a time. */
+    /**
+     * Starts a checkpoint that is due, expires snapshot leases, and warns about groups that are waiting after a loss of
+     * memory. Must be called every {@value #POLL_MILLIS} ms, by one thread at a time.
+     */
     public void poll() {
         checkpointer.poll();
         server.expireLeases();
         warn();
     }
 
-    /** One that goes on alone waits for nobody. */
+    /** Returns whether the group has a single voter, in which case it does not wait for any other node. */
     private static boolean isAlone(ReplicaGroup group) {
         Configuration logged = group.lastConfiguration();
         return (logged != null ? logged : group.status().committedConfiguration())
@@ -147,16 +150,16 @@ public final class NodeCheckpoints {
                 .toList();
         if (!waiting.isEmpty()) {
             LOG.warn(
-                    "node {}: its machine lost its memory, and with it perhaps what was acknowledged"
+                    "node {}: the machine lost its memory, so acknowledged writes may be lost"
                             + " (Durability.MEMORY). {} {}",
                     config.name(),
                     waiting,
                     config.storage().acceptMemoryLoss()
-                            ? "can elect no leader although that is accepted: nodes that are down may have what is"
-                                    + " missing. Start them, or let the cluster go on without them"
+                            ? "can elect no leader although the loss is accepted, because nodes that are down may have the"
+                                    + " missing writes. Start those nodes, or let the cluster continue without them"
                                     + " (ClusterAdmin.goOnWithout)"
-                            : "take part in no election before they have got it back from their leaders. If all"
-                                    + " machines of the cluster lost their memory there is no such leader: start all"
+                            : "take part in no election until they have recovered the writes from their leaders. If all"
+                                    + " machines of the cluster lost their memory, there is no such leader: start all"
                                     + " nodes with acceptMemoryLoss(), once");
         }
     }

@@ -12,11 +12,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What most parts of a node work with. For wiring: a part takes what it needs in its constructor.
+ * The components that most parts of a node depend on. Used only for wiring: each part copies the components that it
+ * needs in its constructor.
  *
- * @param directory null if the node is storage-less
- * @param hosts the open replicas by group; only {@link RunningReplicas} changes it
- * @param version what all members understand
+ * @param directory the data directory, or null if the node is storage-less
+ * @param hosts the open replicas by group; only {@link RunningReplicas} modifies this map
+ * @param version the active cluster version, which all members support
  */
 public record NodeContext(
         NodeConfig config,

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes replicas of what the splits of this node's shards hand over, and has their parents' logs kept until these
- * replicas can do without; the order of things is in ADR 0013. For one thread at a time, if nothing else is said.
+ * Creates the child replica when a local shard splits, and makes the parent keep its log until the child no longer
+ * needs that log for recovery. ADR 0013 describes the order of the steps. Unless stated otherwise, the methods must be
+ * called by one thread at a time.
  */
 final class ReplicaBirths {
 
@@ -33,16 +34,19 @@ final class ReplicaBirths {
     private final Executor births;
     private final BiConsumer<ShardHost, SplitOffs.Handed> again;
 
-    /** What was split off and has a replica here that is not in the directory's file yet. */
+    /** The children that have a running replica but are not yet in the replica list on disk. */
     private final List<SplitOffs.Handed> unkept = new ArrayList<>();
 
     private boolean keepingFails;
 
     /**
-     * @param hosts the open replicas by shard; others change it
-     * @param requireCheckpoint has a checkpoint of a shard made soon, unless that is going on
-     * @param births makes replicas of what is split off: one at a time, and for nothing else, as callers wait for it
-     * @param again opens a replica that has failed anew, from what its parent hands over once more
+     * Creates an instance.
+     *
+     * @param hosts a live view of the open replicas, by shard
+     * @param requireCheckpoint requests a checkpoint of a shard, unless one is already requested or in progress
+     * @param splitExecutor creates the child replicas, one at a time; must run no other work, because callers wait for
+     *     the children
+     * @param again reopens a failed replica from the state that its parent has handed over again
      */
     ReplicaBirths(
             String self,
@@ -65,17 +69,21 @@ final class ReplicaBirths {
         this.again = again;
     }
 
-    /** Whether the replica of {@code shard} put the entry at {@code index} into its log. On the loop of that. */
+    /**
+     * Returns whether the local replica of {@code shard} appended the entry at {@code index} as the leader. Must be
+     * called on that shard's event loop.
+     */
     boolean leadsTermOf(int shard, long index) {
         ShardHost host = hosts.get(shard);
         return host != null && host.group().leadsTermOf(index);
     }
 
     /**
-     * Runs {@code task} soon; on the loop of {@code parent}.
+     * Schedules {@code task} to run after the parent's current entries have been submitted to the log. Must be called
+     * on the event loop of {@code parent}.
      *
-     * <p>The log must get the entries of the parent, the split among them, before it is told that the split is
-     * committed, and they are handed to it at the end of the iteration of the loop that has just applied them.
+     * <p>The log must receive the parent's entries, including the split, before it receives the record that the split
+     * is committed. The event loop submits those entries only at the end of the iteration that applied them.
      */
     void afterTheLog(int parent, Runnable task) {
         ShardHost host = hosts.get(parent);
@@ -91,7 +99,7 @@ final class ReplicaBirths {
         });
     }
 
-    /** What was split off from a shard here becomes a replica of its own; soon after the split, not on a loop. */
+    /** Creates and starts the replica of a shard that was just split off. Must not be called on an event loop. */
     void born(int shard) {
         SplitOffs.Handed handed = splitOffs.take(shard);
         if (handed == null) {
@@ -102,24 +110,24 @@ final class ReplicaBirths {
             if (register.key(shard) == null && !register.admit(handed)) {
                 handed.drop();
                 handed.settle();
-                LOG.info("node {}: shard {} was split off without a replica here", self, shard);
+                LOG.info("node {}: shard {} was split off and has no replica on this node", self, shard);
                 return;
             }
             ShardHost present = hosts.get(shard);
             if (present != null || running.isYetToStart(shard)) {
-                // Also one that is only just being started: there must never be two of one group.
+                // This includes a replica that is about to start. A group must never have two replicas on one node.
                 splitOffs.hasReplica(handed);
                 if (present != null && ReplicaRevival.needsItsParent(present)) {
                     again.accept(present, handed);
                     return;
                 }
-                handed.drop(); // it has a state of its own, or gets one from its leader
+                handed.drop(); // The existing replica has its own state, or receives a snapshot from its leader.
                 return;
             }
             host = factory.create(register.request(shard, handed), Math.max(1, hosts.size()));
         } catch (RuntimeException e) {
             LOG.error(
-                    "node {}: no replica is made of shard {}, which was split off: the next start tries again, and"
+                    "node {}: could not create the replica of shard {} after a split. Restart the node to try again;"
                             + " until then the log of shard {} grows",
                     self,
                     shard,
@@ -143,7 +151,8 @@ final class ReplicaBirths {
             }
         });
         unkept.add(handed);
-        // Only now, as callers wait for its leader: until then the parent's log makes it again after a crash.
+        // Save the replica list only after the start, because callers are waiting for the child's leader. If the node
+        // crashes before the list is saved, replaying the parent's log creates the child again.
         keepBorn();
         lookAfter();
         LOG.info(
@@ -154,15 +163,17 @@ final class ReplicaBirths {
                 handed.birth().slots().stream().map(Descriptions::slots).collect(Collectors.joining(", ")));
     }
 
-    /** Keeps that there are replicas of what was split off; tried again until it is. */
+    /**
+     * Saves the replica list with the new children. After a failure, {@link #checkChildren} retries until it succeeds.
+     */
     private void keepBorn() {
         try {
             register.save();
         } catch (RuntimeException e) {
             if (!keepingFails) {
                 LOG.error(
-                        "node {}: it could not be kept that replicas of shards {} are here, which were split off; it is"
-                                + " tried again, and until then the logs of those that they were split off from grow",
+                        "node {}: could not record the new replicas of shards {} in the data directory. The write is"
+                                + " retried; until it succeeds, the logs of their parent shards grow. Check the disk.",
                         self,
                         unkept.stream().map(SplitOffs.Handed::shard).toList(),
                         e);
@@ -175,7 +186,10 @@ final class ReplicaBirths {
         unkept.clear();
     }
 
-    /** Sees to it that what was split off gets a checkpoint, and tells its parent of that; a few times a second. */
+    /**
+     * Requests checkpoints of new child replicas, and notifies each parent once its child is durable. Must be called a
+     * few times a second.
+     */
     void lookAfter() {
         if (!unkept.isEmpty()) {
             keepBorn();
@@ -191,7 +205,7 @@ final class ReplicaBirths {
         }
     }
 
-    /** Whether the parent's replica here will hand the shard over when it comes by the split in its log. */
+    /** Returns whether the local parent replica will still hand over the shard when it reaches the split in its log. */
     boolean isYetToBeSplitOff(ShardBirth birth) {
         ShardHost parent = birth.isSplitOff() ? hosts.get(birth.parent()) : null;
         if (parent == null || parent.group().status().failed()) {

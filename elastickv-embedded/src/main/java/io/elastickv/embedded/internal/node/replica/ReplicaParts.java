@@ -9,28 +9,28 @@ import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/** The environment in which {@link ShardFactory} makes replicas; simulations have their own. Thread-safe. */
+/** The environment in which {@link ShardFactory} creates replicas. Simulations supply their own. Thread-safe. */
 public interface ReplicaParts {
 
-    /** Where checkpoints are kept. */
+    /** Returns the file system that stores the checkpoints. */
     NodeFiles files();
 
-    /** The directory of the checkpoints of the replica of {@code group}. */
+    /** Returns the checkpoint directory of the replica of {@code group}. */
     Path checkpoints(int group);
 
-    /** Whether to go on as if nothing was lost with the memory of the machine. */
+    /** Returns whether replicas continue even though writes may have been lost together with the machine's memory. */
     boolean acceptMemoryLoss();
 
-    /** A machine as of the beginning of the shard's log. */
+    /** Creates a state machine in the state at the beginning of the shard's log. */
     ShardStateMachine machine(ShardBirth birth);
 
-    /** How the replica's checkpoints are made, served and fetched. */
+    /** Creates the object that writes, serves and fetches the replica's checkpoints. */
     ShardCheckpoints checkpoints(int group, ShardStateMachine machine, CheckpointDirectory directory);
 
     /**
-     * Puts a replica together from what was recovered of it.
+     * Assembles a replica from its recovered state.
      *
-     * @param replicasHere how many share the node's memory
+     * @param replicasHere the number of replicas that share the node's memory
      */
     ShardHost assemble(
             ShardFactory.Request request,
@@ -40,7 +40,8 @@ public interface ReplicaParts {
             ShardRecovery.Recovered recovered);
 
     /**
-     * Does {@code work} with an executor that runs up to {@code tasks} tasks at a time; returns once all have ended.
+     * Runs {@code work} with an executor that runs up to {@code tasks} tasks concurrently. Returns after all tasks have
+     * finished.
      */
     void inParallel(int tasks, Consumer<Executor> work);
 }

@@ -16,11 +16,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable list of this node's replicas, with their keys and births. Changed by one thread at a time, read by any.
+ * The durable list of this node's replicas, with their keys and split origins. Only one thread at a time may modify the
+ * list, but any thread may read it.
  */
 final class ReplicaRegister {
 
-    /** No key has such a version. */
+    /** A version higher than that of any replica key. A removal with this version is permanent. */
     static final long FOR_GOOD = 999_999_999_999_999_999L;
 
     private final String self;
@@ -30,10 +31,10 @@ final class ReplicaRegister {
     private final Map<Integer, ShardBirth> formed = new HashMap<>();
 
     private volatile @Nullable HeldReplicas held;
-    /** Whether there is more than is durable. */
+    /** Whether the list in memory has entries that are not saved yet. */
     private boolean unsaved;
 
-    /** Nothing is known yet. */
+    /** Creates a register, which is empty until {@link #open} is called. */
     ReplicaRegister(String self, ReplicaRecords directory, NodeLog log) {
         this.self = self;
         this.directory = directory;
@@ -41,9 +42,11 @@ final class ReplicaRegister {
     }
 
     /**
-     * Reads what the directory holds. One that is new in the cluster gets what the layout says, durably.
+     * Reads the replica list from the data directory. For a directory that is new to the cluster, stores the list that
+     * the layout specifies.
      *
-     * @param known whether the directory had the layout already, so has been part of the cluster before
+     * @param known whether the directory already contained the layout, which means that it has been part of the cluster
+     *     before
      * @throws IllegalStateException if the directory's files contradict each other
      */
     void open(ClusterLayout layout, boolean known) {
@@ -61,31 +64,34 @@ final class ReplicaRegister {
         held = replicas;
     }
 
-    /** Whether it was opened. */
+    /** Returns whether {@link #open} has been called. */
     boolean isOpen() {
         return held != null;
     }
 
-    /** What is held; after {@link #open}. */
+    /** Returns the current replica list. Must be called after {@link #open}. */
     HeldReplicas held() {
         return Objects.requireNonNull(held);
     }
 
-    /** The key of the replica of {@code shard} here; null if there is none. */
+    /** Returns the key of the local replica of {@code shard}, or null if there is none. */
     @Nullable
     ReplicaKey key(int shard) {
         HeldReplicas replicas = held;
         return replicas == null ? null : replicas.key(shard);
     }
 
-    /** The shards whose replicas were removed, and that have no other one here. */
+    /** Returns the shards whose local replica was removed and has not been replaced. */
     Set<Integer> gone() {
         Set<Integer> gone = new TreeSet<>(held().removed().keySet());
         gone.removeAll(held().held().keySet());
         return gone;
     }
 
-    /** How {@code shard} began: as formed, as held, or as {@code told}; null if all of that is unknown. */
+    /**
+     * Returns the split origin of {@code shard}, taken from the layout, the replica list or {@code told}, in that
+     * order. Returns null if none of them has it.
+     */
     @Nullable
     ShardBirth birth(int shard, @Nullable ShardBirth told) {
         ShardBirth birth = formed.get(shard);
@@ -93,23 +99,23 @@ final class ReplicaRegister {
         return birth == null ? told : birth;
     }
 
-    /** How a shard began that has a replica here. */
+    /** Returns the split origin of a shard that has a local replica. */
     ShardBirth birth(int shard) {
         ShardBirth birth = birth(shard, null);
         if (birth == null) {
-            throw new IllegalStateException("shard " + shard + ": not in the layout, but a replica of it is here");
+            throw new IllegalStateException("shard " + shard + ": the data directory has a replica, but the shard is not in the layout and has no split origin");
         }
         return birth;
     }
 
-    /** Keeps that there is a replica of a shard that began like this. */
+    /** Durably adds a replica of the shard with the given split origin. */
     void add(ShardBirth birth, ReplicaKey key) {
         keep(held().with(birth, key));
     }
 
     /**
-     * Keeps that the replica of {@code shard} is another member from now on, as of a configuration of {@code version};
-     * its id.
+     * Durably gives the replica of {@code shard} a new identity, valid from the configuration with the given {@code
+     * version}. Returns the new member id.
      */
     String rename(int shard, long version) {
         ReplicaKey key = ReplicaKey.added(directory.nodeId(), version);
@@ -117,22 +123,24 @@ final class ReplicaRegister {
         return MemberId.of(self, key.text());
     }
 
-    /** Takes an {@link #add} back after which nothing was promised. */
+    /** Reverts an {@link #add}. The added replica must not have voted or acknowledged an entry. */
     void undo(HeldReplicas before) {
         keep(before);
     }
 
-    /** Keeps that there is no replica of {@code shard} any more; no key up to {@code version} may come again. */
+    /**
+     * Durably removes the replica of {@code shard}. Keys with a version up to {@code version} may not be used again.
+     */
     void remove(int shard, long version) {
         keep(held().without(shard, version));
     }
 
-    /** Keeps that there is none of {@code shard} any more; it never promised anything, so its key may come again. */
+    /** Durably removes a replica that never voted or acknowledged an entry. Its key may be used again. */
     void removeUnused(int shard) {
         keep(held().withoutUnused(shard));
     }
 
-    /** Whether there is no replica of {@code shard} and never will be. */
+    /** Returns whether {@code shard} was removed permanently, so that this node never has a replica of it again. */
     boolean isGoneForGood(int shard) {
         return key(shard) == null && held().removed().getOrDefault(shard, 0L) >= FOR_GOOD;
     }
@@ -144,9 +152,9 @@ final class ReplicaRegister {
     }
 
     /**
-     * Notes that there is a replica of what was split off; {@link #save} makes it durable.
+     * Adds the replica of a shard that was split off to the list in memory. {@link #save} makes the change durable.
      *
-     * @return false if there is none here, or none any more
+     * @return false if this data directory is not a member of the child's group, or its replica was already removed
      */
     boolean admit(SplitOffs.Handed handed) {
         for (String member : handed.birth().members().members()) {
@@ -163,7 +171,7 @@ final class ReplicaRegister {
         return false;
     }
 
-    /** Keeps what was admitted, if anything was. */
+    /** Saves the replicas that {@link #admit} has added, if there are any. */
     void save() {
         if (unsaved) {
             directory.saveReplicas(held());
@@ -172,21 +180,22 @@ final class ReplicaRegister {
     }
 
     /**
-     * What to make of a replica that is held.
+     * Returns the request with which {@link ShardFactory} creates a replica that is in the list.
      *
-     * @param handed what its parent here hands over, if it does
+     * @param handed the state that the local parent hands over, or null if there is none
      */
     ShardFactory.Request request(int shard, SplitOffs.@Nullable Handed handed) {
         ShardBirth birth = birth(shard);
         String member = MemberId.of(self, Objects.requireNonNull(key(shard)).text());
-        // Without a beginning it must not take itself for one of those who can elect a leader among them.
+        // A child without its initial state must not consider itself an initial member, because the initial members can
+        // elect a leader among themselves.
         boolean begun =
                 !birth.isSplitOff() || handed != null || log.group(shard).firstIndex() > 1;
         boolean initial = begun && birth.members().contains(member);
         return new ShardFactory.Request(birth, member, initial ? birth.members() : Configuration.EMPTY, handed);
     }
 
-    /** Whether nothing was ever written of a replica that is held, so that it cannot have promised anything. */
+    /** Returns whether the replica has never written to the log, and so cannot have voted or acknowledged an entry. */
     boolean isUnwritten(int shard) {
         return log.group(shard).isUnwritten();
     }

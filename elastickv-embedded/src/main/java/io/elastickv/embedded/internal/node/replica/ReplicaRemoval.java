@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the data of replicas that are not here any more: what their logs have, then their checkpoints. That they are
- * not here is durable before; what a crash leaves undone the next start does. Thread-safe.
+ * Deletes the data of removed replicas: first their log entries, then their checkpoints. The removal is already
+ * recorded in the replica list at that point, so the next startup completes a deletion that a crash interrupted.
+ * Thread-safe.
  */
 final class ReplicaRemoval {
 
@@ -33,10 +34,10 @@ final class ReplicaRemoval {
     private final ShardFactory factory;
     private final Executor freeing;
     private final Set<Integer> beingRemoved = ConcurrentHashMap.newKeySet();
-    /** Those of them whose checkpoints could not be deleted. */
+    /** The shards in {@link #beingRemoved} whose checkpoints could not be deleted. */
     private final Set<Integer> left = ConcurrentHashMap.newKeySet();
 
-    /** @param freeing runs what may wait for readers */
+    /** Creates an instance. {@code freeing} runs the tasks that free a replica, which may have to wait for readers. */
     ReplicaRemoval(String self, NodeLog log, ShardFactory factory, Executor freeing) {
         this.self = self;
         this.log = log;
@@ -44,15 +45,15 @@ final class ReplicaRemoval {
         this.freeing = freeing;
     }
 
-    /** Whether the data of a replica of {@code shard} is still being deleted. */
+    /** Returns whether the data of a replica of {@code shard} is still being deleted. */
     boolean isGoingOn(int shard) {
         return beingRemoved.contains(shard);
     }
 
     /**
-     * Does what the last run may have left undone. Blocks for the disk.
+     * Completes the deletions that the previous run of the node may have left unfinished. Blocks on disk I/O.
      *
-     * @param shards those whose replicas were removed and that have no other one
+     * @param shards the shards whose local replica was removed and has not been replaced
      */
     void finish(Collection<Integer> shards) {
         List<CompletableFuture<Boolean>> ends = new ArrayList<>();
@@ -60,16 +61,16 @@ final class ReplicaRemoval {
             GroupLog group = log.group(shard);
             if (group.lastIndex() > 0 || !group.hardState().equals(HardState.INITIAL)) {
                 LOG.info(
-                        "node {}: the replica of {} was being removed at the end of the last run",
+                        "node {}: completing the removal of the replica of {}, which the last run left unfinished",
                         self,
                         GroupName.of(shard));
                 CompletableFuture<Boolean> end = end(shard);
                 while (log.isStepped() && !end.isDone() && log.step()) {
-                    // until it is written
+                    // Step the log manually until the batch is written.
                 }
                 ends.add(end);
             }
-            begin(shard); // if it does not work now, no other replica may be made over what is left
+            begin(shard); // If the deletion fails, no new replica may be created on top of the remaining files.
             deleteCheckpoints(shard);
         }
         try {
@@ -84,7 +85,7 @@ final class ReplicaRemoval {
         }
     }
 
-    /** Has the log forget the group, behind whatever this thread has had written of it. */
+    /** Removes the group from the log, after all batches that this thread has already submitted. */
     private CompletableFuture<Boolean> end(int shard) {
         CompletableFuture<Boolean> end = new CompletableFuture<>();
         LogBatch batch = new LogBatch(new LogBatch.Completion() {
@@ -103,26 +104,26 @@ final class ReplicaRemoval {
         return end;
     }
 
-    /** A replica is going to be removed. */
+    /** Records that the removal of a replica has started. */
     void begin(int shard) {
         beingRemoved.add(shard);
     }
 
-    /** There was nothing of it but its name. */
+    /** Ends the removal of a replica that was only registered and has no data. */
     void nothingLeft(int shard) {
         beingRemoved.remove(shard);
     }
 
     /**
-     * Deletes all of it; on the loop of its group, which is closed.
+     * Deletes all data of a replica. Must be called on the group's event loop, after the group is closed.
      *
-     * @param close frees the memory of the replica
+     * @param close frees the replica's memory
      */
     void delete(int shard, Runnable close) {
-        // The batches of one loop are kept in order.
+        // The log writes the batches of one event loop in order, so the removal follows the group's last batch.
         CompletableFuture<Boolean> unused = end(shard).whenComplete((done, failure) -> {
             if (failure != null) {
-                LOG.warn("node {}: {}: the log could not be told of the removal", self, GroupName.of(shard), failure);
+                LOG.warn("node {}: {}: the removal of the replica could not be written to the log", self, GroupName.of(shard), failure);
             }
             free(shard, close, failure == null);
         });
@@ -147,12 +148,12 @@ final class ReplicaRemoval {
             factory.deleteCheckpoints(shard);
             beingRemoved.remove(shard);
         } catch (RuntimeException e) {
-            LOG.warn("node {}: data of {} could not be deleted, it is tried again", self, GroupName.of(shard), e);
+            LOG.warn("node {}: the data of {} could not be deleted; the deletion is retried", self, GroupName.of(shard), e);
             left.add(shard);
         }
     }
 
-    /** Tries again to delete what could not be deleted; to be called every now and then. */
+    /** Retries the deletions that have failed. Must be called periodically. */
     void retry() {
         for (int shard : List.copyOf(left)) {
             left.remove(shard);

@@ -14,14 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens replicas anew that have failed, from their checkpoints and their logs, as the next start of the node would:
- * what was in the way may have gone, such as a lack of memory that the application had used up. Until then the replica
- * helps nobody, and the node's log keeps what it has not applied. After each failure it waits twice as long.
- * Thread-safe.
+ * Reopens failed replicas from their checkpoints and logs, as a restart of the node would. The cause of the failure may
+ * have disappeared, for example if the application had temporarily used up the memory. Until it is reopened, a failed
+ * replica does no work, and the node's log must keep the entries that the replica has not applied. The delay doubles
+ * after each failed attempt. Thread-safe.
  */
 final class ReplicaRevival {
 
-    /** Makes a replica that takes the place of one that has failed; blocks while its state is read. */
+    /** Creates the replica that replaces a failed one. Blocks while the replica's state is read. */
     interface Opening {
         void open(ShardHost failed);
     }
@@ -41,8 +41,10 @@ final class ReplicaRevival {
     private final Map<Integer, Attempts> attempts = new ConcurrentHashMap<>();
 
     /**
-     * @param deleteCheckpoints of a shard
-     * @param blocking runs what reads states from the disk
+     * Creates an instance.
+     *
+     * @param deleteCheckpoints deletes the checkpoints of a shard
+     * @param blocking runs the tasks that read states from disk
      * @param nanos a monotonic clock
      */
     ReplicaRevival(String self, NodeLog log, IntConsumer deleteCheckpoints, Executor blocking, LongSupplier nanos) {
@@ -53,14 +55,17 @@ final class ReplicaRevival {
         this.nanos = nanos;
     }
 
-    /** Whether it has failed, and only the replay of its parent's log can make it again: nobody else has its state. */
+    /**
+     * Returns whether the replica has failed and can be recreated only by replaying its parent's log, because it has
+     * neither its own state nor a peer.
+     */
     static boolean needsItsParent(ShardHost host) {
         return host.group().status().failed() && !hasStateOfItsOwn(host) && !hasPeers(host);
     }
 
     /**
-     * What was split off and has no checkpoint yet can be made from its parent's log only; unless the leader is to give
-     * it a state anyway.
+     * Returns whether the replica can be reopened without its parent's log. This is false only for a split-off child
+     * that has no checkpoint yet, unless that child must fetch a snapshot from its leader anyway.
      */
     static boolean hasStateOfItsOwn(ShardHost host) {
         return !host.birth().isSplitOff()
@@ -68,18 +73,21 @@ final class ReplicaRevival {
                 || host.group().replaced() != null;
     }
 
-    /** Whether it may get a state from others: opened without one it keeps its log and its vote, and waits for that. */
+    /**
+     * Returns whether the replica can get a snapshot from another member. A replica that is opened without a state
+     * keeps its log and its vote, and waits for that snapshot.
+     */
     static boolean hasPeers(ShardHost host) {
         return host.group().status().committedConfiguration().members().size() > 1;
     }
 
-    /** Whether a replica of {@code shard} is being opened anew, so that its data must not be touched. */
+    /** Returns whether the replica of {@code shard} is being reopened, in which case its data must not be touched. */
     boolean isGoingOn(int shard) {
         Attempts present = attempts.get(shard);
         return present != null && present.underWay;
     }
 
-    /** Whether it is time to try it; if so it has begun, and {@link #open} must follow. */
+    /** Starts an attempt if one is due. If this method returns true, the caller must call {@link #open}. */
     boolean begin(int shard) {
         long now = nanos.getAsLong();
         Attempts before = attempts.get(shard);
@@ -99,9 +107,9 @@ final class ReplicaRevival {
     }
 
     /**
-     * Opens it anew; on the loop of the group that has failed.
+     * Reopens the replica in the background. Must be called on the event loop of the failed group.
      *
-     * @param stop ends what the group may still do
+     * @param stop stops the remaining activity of the group
      */
     void open(ShardHost failed, Runnable stop, Opening opening) {
         try {
@@ -120,19 +128,20 @@ final class ReplicaRevival {
             public void durable() {
                 try {
                     blocking.execute(() -> openNow(failed, opening));
-                } catch (RuntimeException | Error e) { // the node is closing, or there is no thread to be had
+                } catch (RuntimeException | Error e) { // The node is closing, or no thread could be started.
                     end(shard);
-                    LOG.debug("{}: not now", GroupName.of(shard), e);
+                    LOG.debug("{}: reopening the replica could not be started", GroupName.of(shard), e);
                 }
             }
 
             @Override
             public void failed(Throwable cause) {
                 end(shard);
-                LOG.debug("the log has failed, and so has the node", cause);
+                LOG.debug("a replica is not reopened because the node's log has failed", cause);
             }
         });
-        // What the group has had written is behind it then: the batches of one loop are kept in order.
+        // The log writes the batches of one event loop in order. When this batch is durable, so are all earlier writes
+        // of the group.
         log.submit(batch.addCommit(shard, log.group(shard).commitIndex()));
     }
 
@@ -150,7 +159,7 @@ final class ReplicaRevival {
             LOG.debug("the node is closing", e);
         } catch (RuntimeException | Error e) {
             LOG.error(
-                    "node {}: the replica of {} could not be opened again, it is tried later",
+                    "node {}: the failed replica of {} could not be opened again; another attempt follows later",
                     self,
                     GroupName.of(shard),
                     e);
@@ -160,13 +169,14 @@ final class ReplicaRevival {
     }
 
     /**
-     * Gives up what the replica has, but its term and vote, so that it gets all from its leader. After a crash in
-     * between it has its newest checkpoint again, learns again that it is not that of the group, and comes back here.
+     * Discards everything that the replica has stored except its term and vote, so that it fetches its whole state from
+     * the leader. If the node crashes midway, the replica loads its newest checkpoint, detects again that its history
+     * differs from the group's, and repeats this step.
      */
     private void startOver(int shard, HistoryReplacedException replaced) {
         LOG.warn(
-                "node {}: {} went on without what this replica has from before a loss of memory that was"
-                        + " accepted: {}. The replica gives it up and gets the state of its leader",
+                "node {}: {} continued after an accepted loss of memory, without some entries that this replica"
+                        + " still has: {}. The replica discards its data and fetches the state of its leader",
                 self,
                 GroupName.of(shard),
                 replaced.getMessage());

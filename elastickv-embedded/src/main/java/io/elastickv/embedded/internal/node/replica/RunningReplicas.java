@@ -17,26 +17,23 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The replicas that take part in their groups on this node, and those who are told so: the node's own callers and JMX.
- * Thread-safe.
- */
+/** Starts and stops the replicas on this node, and registers them with the node's router and with JMX. Thread-safe. */
 public final class RunningReplicas {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunningReplicas.class);
 
-    /** Shows a replica to operators; what it gives ends that. */
+    /** Registers a replica for monitoring by operators. Closing the returned object unregisters the replica. */
     public interface Face {
         AutoCloseable open(ShardHost host);
     }
 
-    /** Brings the node's callers to its replicas; thread-safe. */
+    /** Routes the requests of the node's own callers to the local replicas. Implementations must be thread-safe. */
     public interface Serving {
 
-        /** The replica of {@code shard} serves from now on; on its loop. */
+        /** Called on the replica's event loop when the replica of {@code shard} starts serving requests. */
         void localAdded(int shard, ShardEndpoint endpoint);
 
-        /** It does not any more. */
+        /** Called when the replica of {@code shard} stops serving requests. */
         void localGone(int shard);
     }
 
@@ -50,16 +47,16 @@ public final class RunningReplicas {
 
     private final Map<Integer, AutoCloseable> faces = new ConcurrentHashMap<>();
     private final Set<Integer> serving = ConcurrentHashMap.newKeySet();
-    /** By shard, since when it takes part here, in ns. */
+    /** The monotonic time in nanoseconds at which each replica was started, by shard. */
     private final Map<Integer, Long> startedNanos = new ConcurrentHashMap<>();
-    /** Made at the node's start, and not started yet. */
+    /** The shards whose replica was recovered at startup but has not been started yet. */
     private final Set<Integer> recovered = ConcurrentHashMap.newKeySet();
 
     /**
-     * None takes part yet.
+     * Creates an instance with no running replicas.
      *
-     * @param hosts the open replicas by shard; changed here only
-     * @param reachable the other nodes that are reachable now
+     * @param hosts the open replicas by shard; only this class modifies the map
+     * @param reachable returns the other nodes that are currently reachable
      * @param nanos a monotonic clock
      */
     public RunningReplicas(
@@ -80,9 +77,9 @@ public final class RunningReplicas {
     }
 
     /**
-     * Those who call a node by way of its router.
+     * Returns a {@link Serving} that registers the replicas with {@code router}.
      *
-     * @param gone is told of a replica that does not serve any more, after the router
+     * @param gone is notified, after the router, when a replica stops serving requests
      */
     public static Serving by(Router router, IntConsumer gone) {
         return new Serving() {
@@ -111,20 +108,20 @@ public final class RunningReplicas {
         return members;
     }
 
-    /** It was made at the node's start, and will be started. */
+    /** Records that a replica was recovered at startup and will be started. */
     void recovered(ShardHost host) {
         recovered.add(host.group().groupId());
     }
 
-    /** Whether a replica of {@code shard} was made at the node's start that is not started yet. */
+    /** Returns whether the replica of {@code shard} was recovered at startup but has not been started yet. */
     boolean isYetToStart(int shard) {
         return recovered.contains(shard);
     }
 
     /**
-     * Lets a replica take part.
+     * Starts a replica, so that it takes part in its group.
      *
-     * @param first what its group does on its loop right after its start
+     * @param first runs on the group's event loop immediately after the group has started
      */
     void start(ShardHost host, Consumer<ReplicaGroup> first) {
         int shard = host.group().groupId();
@@ -145,8 +142,9 @@ public final class RunningReplicas {
     }
 
     /**
-     * Lets the replica of {@code shard} serve this node's callers while it is one of the voters: one that does not have
-     * everything yet, or that is no member any more, would only delay them. Any thread.
+     * Lets the replica of {@code shard} serve this node's callers if it is a voter, and stops it from serving
+     * otherwise. A replica that is still catching up or is no longer a member would only delay the callers. May be
+     * called on any thread.
      */
     void refresh(int shard) {
         ShardHost host = hosts.get(shard);
@@ -155,7 +153,7 @@ public final class RunningReplicas {
         }
         host.loop().executeUnlessEnded(() -> {
             if (hosts.get(shard) != host || host.group().status().failed()) {
-                return; // whoever takes its place, or took it from the others, sees to that
+                return; // The code that replaces or removes the replica updates the router.
             }
             Configuration committed = members.of(shard);
             boolean serves = committed != null && committed.isVoter(host.member());
@@ -167,15 +165,15 @@ public final class RunningReplicas {
         });
     }
 
-    /** For how long the replica of {@code shard} has taken part; 0 if it does not. */
+    /** Returns how long the replica of {@code shard} has been running, or 0 if it is not running. */
     long ageNanos(int shard) {
         long now = nanos.getAsLong();
         return now - startedNanos.getOrDefault(shard, now);
     }
 
     /**
-     * Takes the replica of {@code shard} from those that are open here; null if there is none. {@link #end} must
-     * follow.
+     * Removes the replica of {@code shard} from the open replicas and returns it, or returns null if there is none. The
+     * caller must then call {@link #end}.
      */
     @Nullable
     ShardHost remove(int shard) {
@@ -185,16 +183,16 @@ public final class RunningReplicas {
     }
 
     /**
-     * Ends what a replica does.
+     * Stops a replica.
      *
-     * @param task runs on its loop; what it is given takes the replica out of its group
+     * @param task runs on the replica's event loop, and must run its argument to stop the replica
      */
     void end(ShardHost host, Consumer<Runnable> task) {
         closeFace(host.group().groupId());
         host.loop().executeUnlessEnded(() -> task.accept(() -> stop(host)));
     }
 
-    /** On its loop. */
+    /** Stops the replica. Must be called on its event loop. */
     private void stop(ShardHost host) {
         int shard = host.group().groupId();
         serving.remove(shard);
@@ -209,7 +207,7 @@ public final class RunningReplicas {
             try {
                 open.close();
             } catch (Exception e) {
-                LOG.warn("node {}: {} is still shown in JMX", self, GroupName.of(shard), e);
+                LOG.warn("node {}: the replica of {} could not be unregistered from JMX", self, GroupName.of(shard), e);
             }
         }
     }

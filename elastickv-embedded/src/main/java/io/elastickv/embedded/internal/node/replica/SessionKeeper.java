@@ -16,9 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces {@link SessionLimits#DEFAULTS} on the shards led here, and expires idle sessions even without writes. All
- * replicas forget by the log alone, so it takes an entry: once for the limits, as soon as all members understand it,
- * and then whenever sessions are idle. Thread-safe.
+ * Enforces {@link SessionLimits#DEFAULTS} on the shards that this node leads, and expires idle client sessions even if
+ * there are no writes. Replicas change their sessions only by applying log entries, so this class proposes an entry. It
+ * does so once to set the limits, as soon as all members support the command, and again whenever sessions have become
+ * idle. Thread-safe.
  */
 public final class SessionKeeper {
 
@@ -30,10 +31,10 @@ public final class SessionKeeper {
     private final ToLongFunction<ReplicaGroup> clock;
 
     /**
-     * Does nothing yet.
+     * Creates an instance, which does nothing until {@link #begin} is called.
      *
-     * @param shards the replicas here, as they come and go
-     * @param clock tells the time that a leader stamps on what it puts into the log, in milliseconds since 1970
+     * @param shards a live view of the replicas on this node
+     * @param clock returns the time with which the group's leader stamps log entries, in milliseconds since 1970
      */
     public SessionKeeper(Collection<ShardHost> shards, ClusterVersion version, ToLongFunction<ReplicaGroup> clock) {
         this.shards = shards;
@@ -41,12 +42,12 @@ public final class SessionKeeper {
         this.clock = clock;
     }
 
-    /** Begins to look every now and then. */
+    /** Schedules the periodic check. */
     public void begin(NodeThreads threads) {
         threads.every(POLL_MILLIS, this::poll);
     }
 
-    /** Looks whether there is something to do. */
+    /** Checks each shard that this node leads, and proposes an entry if the shard needs one. */
     void poll() {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
             return;
@@ -65,12 +66,12 @@ public final class SessionKeeper {
         }
     }
 
-    /** What does not work is tried again by the next look. */
+    /** Only logs the outcome. The next check repeats a proposal that has failed. */
     private record Logged(int shard) implements ProposalCallback {
 
         @Override
         public void applied(Object result) {
-            LOG.debug("{}: sessions are limited, idle ones have ended", GroupName.of(shard));
+            LOG.debug("{}: the session limits were applied and idle sessions have expired", GroupName.of(shard));
         }
 
         @Override

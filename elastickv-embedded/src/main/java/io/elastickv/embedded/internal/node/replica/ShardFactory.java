@@ -19,18 +19,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the replicas of a node, each with what its checkpoints and its log remember. Thread-safe. */
+/** Creates the replicas of a node, and restores each from its checkpoints and its log. Thread-safe. */
 public final class ShardFactory {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardFactory.class);
 
     /**
-     * A replica to make.
+     * Describes a replica to create.
      *
-     * @param birth of its shard
-     * @param memberId its id as a member of the group
-     * @param initial the members before the first entry of its log; {@link Configuration#EMPTY} for one added later
-     * @param handed its state as of the split that made it, if a parent here hands it over; passes to the replica
+     * @param birth the split origin of the shard
+     * @param memberId the replica's id as a member of the group
+     * @param initial the members before the first log entry, or {@link Configuration#EMPTY} for a replica that was
+     *     added later
+     * @param handed the state as of the split, if a local parent hands it over; the replica takes ownership of this
+     *     state
      */
     public record Request(
             ShardBirth birth, String memberId, Configuration initial, SplitOffs.@Nullable Handed handed) {}
@@ -50,9 +52,9 @@ public final class ShardFactory {
     }
 
     /**
-     * Makes the replicas, several at a time. Blocks for as long as it takes to read their states.
+     * Creates several replicas in parallel. Blocks until their states have been read.
      *
-     * @throws IllegalStateException if one of them cannot be made; then there is none
+     * @throws IllegalStateException if any replica cannot be created; the other replicas are then closed
      */
     List<ShardHost> createAll(List<Request> requests) {
         if (requests.isEmpty()) {
@@ -91,14 +93,14 @@ public final class ShardFactory {
     }
 
     /**
-     * Deletes what is left of the checkpoints of a replica that is not here any more.
+     * Deletes the remaining checkpoints of a removed replica.
      *
-     * @throws UncheckedIOException if that does not work; the next start tries again
+     * @throws UncheckedIOException if the deletion fails; the next startup tries again
      */
     void deleteCheckpoints(int group) {
         try {
             if (!parts.files().exists(parts.checkpoints(group))) {
-                return; // to open it would make it
+                return; // Opening the directory would create it.
             }
             CheckpointDirectory.open(parts.files(), parts.checkpoints(group), group)
                     .delete();
@@ -108,10 +110,10 @@ public final class ShardFactory {
     }
 
     /**
-     * Makes a replica.
+     * Creates a replica.
      *
-     * @param replicasHere how many share the node's memory
-     * @throws IllegalStateException if its state is lost, or cannot be read
+     * @param replicasHere the number of replicas that share the node's memory
+     * @throws IllegalStateException if the replica's state is lost or cannot be read
      */
     ShardHost create(Request request, int replicasHere) {
         int group = request.birth().shard();
@@ -121,8 +123,8 @@ public final class ShardFactory {
         boolean made = false;
         try {
             if (handed != null) {
-                // Before the child's log gets anything: a restart that finds the child then replays as far as its
-                // split.
+                // Record that the split is committed before the child writes anything. A restart that finds the child
+                // then replays the parent's log at least up to the split.
                 log.submit(committed(handed));
             }
             CheckpointDirectory kept =
@@ -160,21 +162,21 @@ public final class ShardFactory {
         LogBatch batch = new LogBatch(new LogBatch.Completion() {
             @Override
             public void durable() {
-                // The batches after it wait for it.
+                // Nothing to do: the log writes later batches only after this batch.
             }
 
             @Override
             public void failed(Throwable cause) {
-                LOG.debug("the log was not told that a split is committed, nor will it be of anything else", cause);
+                LOG.debug("the commit of a split was not written because the log has failed", cause);
             }
         });
         return batch.addCommit(handed.parent().shardId(), handed.child().appliedIndex());
     }
 
     /**
-     * Whether there is a checkpoint of a replica, sound or not.
+     * Returns whether the replica has a checkpoint, whether or not that checkpoint is readable.
      *
-     * @throws UncheckedIOException if its directory cannot be read
+     * @throws UncheckedIOException if the checkpoint directory cannot be read
      */
     boolean hasCheckpoint(int group) {
         try {

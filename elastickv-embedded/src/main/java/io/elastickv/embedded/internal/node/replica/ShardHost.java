@@ -23,19 +23,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A replica on this node with all that belongs to it. */
+/** A replica on this node, with its Raft group, state machine, checkpoints and request endpoint. */
 public final class ShardHost {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardHost.class);
-    /** Fewer that are not applied yet are only the newest ones. */
+    /** A replica counts as caught up if at most this many committed entries are not applied yet. */
     private static final long CAUGHT_UP_ENTRIES = 1_000;
 
-    /** Takes less than a millisecond. */
+    /** The number of entries in one cleanup step, which takes less than a millisecond. */
     private static final int TIDY_ENTRIES = 100;
 
     private static final long TIDY_PAUSE_NANOS = 20_000_000L;
 
-    /** How seldom it is looked whether there is something to clear up. */
+    /** The interval between checks for cleanup work while there is none. */
     private static final long TIDY_LOOK_NANOS = 1_000_000_000L;
 
     private final ShardBirth birth;
@@ -46,7 +46,7 @@ public final class ShardHost {
     private final ShardCheckpoints checkpoints;
     private final ShardEndpoint endpoint;
 
-    // On the loop:
+    // Accessed only on the event loop.
     private long appliedAtLastTick;
     private boolean tidying;
 
@@ -70,12 +70,12 @@ public final class ShardHost {
         this.preferredLeader = birth.preferredLeader();
     }
 
-    /** What the replica is in its group. */
+    /** Returns the replica's id as a member of its group. */
     public String member() {
         return member;
     }
 
-    /** How its messages travel. */
+    /** Returns the object that addresses the replica's messages. */
     GroupFrames frames() {
         return frames;
     }
@@ -92,7 +92,7 @@ public final class ShardHost {
         return endpoint;
     }
 
-    /** The replica as exports see it. */
+    /** Returns the interface through which an export reads this replica. */
     ExportableShard exportable() {
         return new ExportableShard(
                 group,
@@ -101,7 +101,7 @@ public final class ShardHost {
                 prefix -> MapExcerpt.of(stateMachine, prefix));
     }
 
-    /** What the replica has to do and how large it is, for a report. Any thread. */
+    /** Returns the replica's load and size for a load report. May be called on any thread. */
     public LoadReporter.Metered metered() {
         ReplicaStatus status = group.status();
         boolean caughtUp = !status.failed()
@@ -120,9 +120,9 @@ public final class ShardHost {
     }
 
     /**
-     * What another replica would fetch: the newest checkpoint and the log after it, but for what a split has taken away
-     * since. That is in both until the next checkpoint, which may be long in coming; the shard must not be split for it
-     * again and again.
+     * Estimates the number of bytes that a new replica would fetch: the newest checkpoint and the log after it, minus
+     * the data that a split has moved away since. The checkpoint and the log contain that data until the next
+     * checkpoint, which may be much later. Counting the data would make the shard split again and again.
      */
     static long sizeBytes(ReplicaStatus status, long keys, long epoch) {
         if (status.checkpoints().isEmpty()) {
@@ -136,7 +136,7 @@ public final class ShardHost {
         return (long) (left * (newest.bytes() + status.bytesSinceCheckpoint()));
     }
 
-    /** How the shard began. */
+    /** Returns the split origin of the shard, which describes how its log began. */
     public ShardBirth birth() {
         return birth;
     }
@@ -146,9 +146,9 @@ public final class ShardHost {
     }
 
     /**
-     * What the replica owns as far as it has applied its log.
+     * Returns the slots that the replica owns according to the entries that it has applied.
      *
-     * @param known the shard's members, if they are known
+     * @param known the shard's members, or null if they are unknown
      */
     public SplitListener.Owner owner(@Nullable Configuration known) {
         ShardStateMachine.Ownership now = stateMachine.ownership();
@@ -165,7 +165,8 @@ public final class ShardHost {
     }
 
     /**
-     * Whether the catalog is followed up to {@code revision} from now on, and was not before. On the control thread.
+     * Records that the replica follows the catalog up to {@code revision}, and returns whether that revision is later
+     * than all earlier ones. Must be called on the control thread.
      */
     public boolean follows(long revision) {
         boolean later = revision > followedRevision;
@@ -173,7 +174,10 @@ public final class ShardHost {
         return later;
     }
 
-    /** From now on {@code node} is the one that shall lead; null if that is all the same. Any thread. */
+    /**
+     * Sets the preferred leader of the group, or clears the preference if {@code node} is null. May be called on any
+     * thread.
+     */
     public void prefer(@Nullable String node) {
         if (!Objects.equals(node, preferredLeader)) {
             preferredLeader = node;
@@ -181,24 +185,29 @@ public final class ShardHost {
         }
     }
 
-    /** Whether the replicas on these nodes are a majority, which can elect a leader. */
+    /** Returns whether the voters on the given nodes are a majority, and so can elect a leader. */
     boolean canBeServedBy(Collection<String> nodes) {
         List<String> members = members();
         return 2 * members.stream().filter(nodes::contains).count() > members.size();
     }
 
-    /** Begins to clear up after splits whenever the replica has nothing to apply; on the loop. */
+    /**
+     * Starts cleaning up after splits whenever the replica has no entries to apply. Must be called on the event loop.
+     */
     void startTidying() {
         tidying = true;
         loop().tickAt(this::tidyUp, loop().nowNanos() + TIDY_PAUSE_NANOS);
     }
 
-    /** Before the replica is closed; on the loop. */
+    /** Stops the cleanup. Must be called on the event loop before the replica is closed. */
     void stopTidying() {
         tidying = false;
     }
 
-    /** What splits leave to be done is done by commands as they come; here only while there are none. */
+    /**
+     * Does one step of the cleanup after a split if the replica is idle. On a busy replica, applying commands does the
+     * cleanup.
+     */
     private void tidyUp(long nowNanos) {
         if (!tidying || group.status().failed()) {
             return;
@@ -206,29 +215,30 @@ public final class ShardHost {
         long applied = stateMachine.appliedIndex();
         boolean idle = applied == appliedAtLastTick;
         appliedAtLastTick = applied;
-        // Should it fail, it is not tried again: the next command fails too, and the replica with it.
+        // A failure is not retried. The next command then fails in the same way, which fails the replica.
         boolean more = stateMachine.tidyUp(idle ? TIDY_ENTRIES : 0);
         long pause = more ? TIDY_PAUSE_NANOS : TIDY_LOOK_NANOS - Math.floorMod(nowNanos, TIDY_LOOK_NANOS);
         loop().tickAt(this::tidyUp, nowNanos + pause);
     }
 
-    /** Frees the memory of the replica; after its group was closed. */
+    /** Frees the replica's memory. Must be called after its group is closed. */
     public void close() {
-        stateMachine.endCapture("the replica was closed"); // or the next line would wait for what nobody needs
+        // Otherwise the next line would wait for a checkpoint that is no longer needed.
+        stateMachine.endCapture("the replica was closed");
         checkpoints.close();
         try {
             stateMachine.close();
         } catch (RuntimeException e) {
-            LOG.warn("{}: its storage did not close", GroupName.of(birth.shard()), e);
+            LOG.warn("{}: closing the replica's storage failed", GroupName.of(birth.shard()), e);
         }
     }
 
-    /** The nodes of the voters. */
+    /** Returns the nodes of the voters. */
     List<String> members() {
         return ShardMembers.nodes(group.status().committedConfiguration());
     }
 
-    /** What operators are shown. Any thread. */
+    /** Returns the status that is shown to operators. May be called on any thread. */
     public RaftStatus raftStatus() {
         ReplicaStatus status = group.status();
         return new RaftStatus(

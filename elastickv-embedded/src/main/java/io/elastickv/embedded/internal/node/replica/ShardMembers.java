@@ -18,28 +18,29 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of each shard's group as far as this node knows, from its own replicas and from what leaders tell. Only
- * committed configurations are in it: they are never taken back, and the later ones have larger versions. Thread-safe.
+ * The members of each shard's group as far as this node knows them, from its own replicas and from the reports of
+ * leaders. Only committed configurations are stored. These are never rolled back, and a later configuration has a
+ * higher version. Thread-safe.
  */
 public final class ShardMembers {
 
     private final Map<Integer, Configuration> known = new ConcurrentHashMap<>();
-    /** The groups that the cluster was formed with: everybody knows their first members. */
+    /** The groups that the cluster was formed with. Every node knows their initial members. */
     private final Set<Integer> formed = ConcurrentHashMap.newKeySet();
 
     private volatile IntFunction<@Nullable ShardRoute> routes = group -> null;
 
-    /** The nodes of the voters, each once. */
+    /** Returns the distinct nodes of the voters. */
     public static List<String> nodes(Configuration configuration) {
         return configuration.voters().stream().map(MemberId::node).distinct().toList();
     }
 
-    /** The epoch of a shard whose group has these members. */
+    /** Returns the epoch under which a route stores the replicas of this configuration. */
     static long epoch(Configuration configuration) {
         return 1 + configuration.version();
     }
 
-    /** Starts with what the cluster was formed with, and tells the groups' routes of changes. */
+    /** Adds the initial members from the layout, and starts passing all changes to the groups' routes. */
     public void open(ClusterLayout layout, IntFunction<@Nullable ShardRoute> byGroup) {
         for (ShardPlacement placement : layout.groups()) {
             formed.add(placement.id());
@@ -54,9 +55,9 @@ public final class ShardMembers {
     }
 
     /**
-     * Learns a committed configuration.
+     * Records a committed configuration.
      *
-     * @return whether it was news
+     * @return whether the configuration is newer than the one that was known
      */
     public boolean learn(int shard, Configuration committed) {
         Configuration before = known.get(shard);
@@ -68,12 +69,12 @@ public final class ShardMembers {
         return now.version() == committed.version();
     }
 
-    /** Whether everybody knows that {@code shard} has these members, because the cluster was formed with them. */
+    /** Returns whether the cluster was formed with these members of {@code shard}, so that every node knows them. */
     public boolean isAsFormed(int shard, Configuration committed) {
         return committed.version() == 0 && formed.contains(shard);
     }
 
-    /** Tells the routes, some of which may be new, what is known. */
+    /** Passes the known members to all routes, including routes that were created recently. */
     public void tellRoutes() {
         known.forEach(this::tellRoute);
     }
@@ -85,27 +86,27 @@ public final class ShardMembers {
         }
     }
 
-    /** The newest committed members known of; null if the shard is not known. */
+    /** Returns the newest known committed configuration of {@code shard}, or null if the shard is unknown. */
     public @Nullable Configuration of(int shard) {
         return known.get(shard);
     }
 
-    /** Forgets a group that nobody has any more. */
+    /** Forgets a group that no longer exists. */
     public void forget(int shard) {
         known.remove(shard);
     }
 
-    /** The shards that are known, with their members. */
+    /** Returns the known shards with their members. */
     public Map<Integer, Configuration> all() {
         return new TreeMap<>(known);
     }
 
     /**
-     * Why a group with these members can elect no leader any more: too many of the data directories that its voters
-     * were in are lost. Null if that is not so.
+     * Returns a message that explains why a group with these members cannot elect a leader, if too many of its voters
+     * have lost their data directories. Otherwise returns null.
      *
-     * @param unheard the nodes of which this one does not know the news; any of them may have a replica in a later
-     *     configuration of the group, which then needs no backup
+     * @param unheard the nodes whose latest state this node does not know; any of them may have a replica in a later
+     *     configuration of the group, in which case no backup is needed
      */
     public static @Nullable String trouble(Configuration configuration, Identities identities, Set<String> unheard) {
         int remembering = 0;
@@ -122,18 +123,18 @@ public final class ShardMembers {
         if (configuration.voters().isEmpty() || remembering >= quorum) {
             return null;
         }
-        String loss = " have lost the data directories with theirs, " + remembering + " of "
+        String loss = " have lost the data directories that held their replicas; " + remembering + " of "
                 + configuration.voters().size() + " replicas are left and " + quorum + " are needed. ";
         return unheard.isEmpty()
                 ? "no majority of its replicas remembers it: nodes " + lost + loss
-                        + "Restore the cluster from a backup, or let it go on without what is lost"
+                        + "Restore the cluster from a backup, or let it continue without the lost data"
                         + " (ClusterAdmin.goOnWithout)"
                 : "no majority of the replicas that this node knows of remembers it: nodes " + lost + loss
-                        + "There may be newer ones on nodes " + unheard
-                        + ", from which this node has not heard yet: start them, or let them be reached";
+                        + "There may be newer replicas on nodes " + unheard
+                        + ", from which this node has not heard yet: start them, or make them reachable";
     }
 
-    /** Whether {@code member} is in the data directory {@code nodeId} of its node. */
+    /** Returns whether {@code member} is stored in the data directory with the identity {@code nodeId}. */
     public static boolean isIn(String member, String nodeId) {
         String key = MemberId.key(member);
         String directory = ReplicaKey.directoryOf(nodeId);

@@ -28,31 +28,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a replica back to where it was: the newest checkpoint that can be read and from which the log goes on, and the
- * log after it as far as it is known to be committed. If the newest checkpoint is damaged the one before does, as the
- * log reaches back to it. If none does the state is lost: the replica keeps its log and its vote and gets the state
- * from the leader; a replica that is alone in its group has no such peer, and is refused.
+ * Restores a replica's state from disk. Recovery loads the newest readable checkpoint that the log continues from, and
+ * replays the log entries after it that are known to be committed. If the newest checkpoint is corrupt, recovery uses
+ * the previous checkpoint, to which the log also reaches back. If no checkpoint is usable, the state is lost. The
+ * replica then keeps its log and its vote, and fetches a snapshot from the leader. Recovery fails in that case if the
+ * replica is the only member of its group.
  *
- * <p>A shard that was split off begins with what its parent's log makes of it, as of the split: the machine is given
- * with that state if the parent's replay came by the split, and the rest is as above. See {@link SplitHost}.
+ * <p>A shard that was split off starts from the state that its parent had at the split. If the replay of the parent's
+ * log reached the split, the state machine passed to this class already has that state, and recovery continues as
+ * described above. See {@link SplitHost}.
  *
- * <p>For any thread that may block; different groups at the same time.
+ * <p>Recovery may run on any thread that may block. Different groups may be recovered concurrently.
  */
 public final class ShardRecovery {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardRecovery.class);
     private static final int READ_ENTRIES = 16_384;
     private static final long READ_BYTES = 4 << 20;
-    /** About what the log needs for an entry besides its payload. */
+    /** The approximate number of bytes that the log needs for an entry in addition to its payload. */
     private static final int ENTRY_OVERHEAD_BYTES = 32;
 
     /**
-     * What a replica starts from.
+     * The recovered state from which a replica starts.
      *
-     * @param restored for its consensus core
-     * @param start for its host
-     * @param checkpointBytes the size of the checkpoint that was loaded, 0 if none was
-     * @param replayedEntries how many entries of the log were applied
+     * @param restored the state for the Raft core
+     * @param start the state for the {@code ReplicaGroup} that hosts the core
+     * @param checkpointBytes the size of the checkpoint that was loaded, or 0 if none was loaded
+     * @param replayedEntries the number of log entries that were applied
      */
     public record Recovered(RestoredState restored, StartingPoint start, long checkpointBytes, long replayedEntries) {}
 
@@ -62,7 +64,7 @@ public final class ShardRecovery {
     private final CheckpointDirectory checkpoints;
     private final ShardStateMachine machine;
     /**
-     * The entry of the parent's log that split this shard off, if the machine has the state as of there; 0 otherwise.
+     * The index of the split in the parent's log if the state machine was handed over by that split, and 0 otherwise.
      */
     private final long splitIndex;
 
@@ -82,14 +84,16 @@ public final class ShardRecovery {
     }
 
     /**
-     * Recovers.
+     * Recovers a replica.
      *
      * @param self the replica's id as a member
-     * @param initial the members of the group before the first entry of its log; {@link Configuration#EMPTY} for a
-     *     replica that was added later
-     * @param machine with nothing applied, or as a split left it; has the state afterwards
-     * @param acceptMemoryLoss whether the group may go on without what nobody has any more, see {@link MemoryLoss}
-     * @throws IllegalStateException if the state is lost and no other replica has it, with file, offset and remedy
+     * @param initial the members of the group before the first log entry, or {@link Configuration#EMPTY} for a replica
+     *     that was added later
+     * @param machine a state machine that is empty or was handed over by a split; holds the recovered state on return
+     * @param acceptMemoryLoss whether the group may continue without entries that no replica has any more; see {@link
+     *     MemoryLoss}
+     * @throws IllegalStateException if the state is lost and no other replica has it; the message names the file, the
+     *     offset and the remedy
      */
     public static Recovered recover(
             int group,
@@ -103,11 +107,12 @@ public final class ShardRecovery {
     }
 
     /**
-     * What a replica starts from that is split off at this moment, and of which nothing was ever written here. Does not
-     * wait for the disk: what the replica writes is behind its beginning in the node's log, so that is durable before.
+     * Returns the starting state of a child replica that was just split off and has never written anything on this
+     * node. Does not wait for the disk: the replica's later writes follow its initial records in the node's log, so
+     * those records become durable first.
      *
-     * @param initial the members of the group before the first entry of its log
-     * @param machine as the split left it
+     * @param initial the members of the group before the first log entry
+     * @param machine the state machine that the split handed over
      */
     static Recovered newborn(int group, Configuration initial, NodeLog log, ShardStateMachine machine) {
         long index = machine.appliedIndex();
@@ -130,20 +135,21 @@ public final class ShardRecovery {
     }
 
     /**
-     * Gives up all that the log has of a group but its term and vote; whether entries of terms up to {@code upToTerm}
-     * were acknowledged is forgotten with them.
+     * Discards everything that the log has of a group except its term and vote. Also records that the replica no longer
+     * knows which entries it acknowledged in terms up to {@code upToTerm}.
      */
     static void forget(int group, NodeLog log, long upToTerm) {
         Waiting all = new Waiting();
-        // One batch, which a crash does not tear apart: the vote must not be forgotten with the rest.
+        // Use a single batch, which is atomic in a crash, so that the vote is not lost with the rest.
         all.batch.addRemoved(group).add(group, log.group(group).hardState()).addMemoryLost(group, upToTerm);
         submit(group, log, all);
     }
 
     /**
-     * Makes {@code alone} the only member of a group, from the end of the log here on: whatever it has is committed
-     * when it leads. Nobody has agreed to that, so the former members must never hear it: it needs another identity
-     * than it had. It counts as having lost its memory, so that its first term marks the loss.
+     * Appends the configuration {@code alone}, which makes the local replica the only member of its group. All entries
+     * in the local log become committed when the replica leads. The former members have not agreed to this change and
+     * must never accept messages from the replica, so the replica needs a new identity. The replica is also marked as
+     * having lost its memory, so that its first term records the loss.
      */
     static void goOnAlone(int group, NodeLog log, Configuration alone) {
         GroupLog present = log.group(group);
@@ -157,8 +163,8 @@ public final class ShardRecovery {
     }
 
     /**
-     * All replicas of a shard begin with this vote: its first term is given to one of them by the split's entry (ADR
-     * 0017).
+     * Returns the vote with which all replicas of a split-off shard start. The split entry assigns the child's first
+     * term to one of these replicas (ADR 0017).
      */
     private static HardState voteAtBirth(Configuration initial) {
         return new HardState(SplitHost.FIRST_TERM, initial.voters().get(0));
@@ -176,7 +182,8 @@ public final class ShardRecovery {
         }
         Waiting missing = new Waiting();
         if (applied > 0 && (applied > log.lastIndex() || termAt(applied) != appliedTerm)) {
-            // It was fetched from another replica, or split off here, and the process ended before the log knew.
+            // The state was fetched from another replica or handed over by a split, and the process ended before the
+            // log recorded that.
             missing.batch.addBase(group, applied, appliedTerm);
         }
         if (splitIndex > 0
@@ -196,8 +203,8 @@ public final class ShardRecovery {
         }
         if (log.memoryLost() && acceptMemoryLoss) {
             LOG.warn(
-                    "{}: what was lost with the memory of the machine is accepted as lost, unless another"
-                            + " replica has it",
+                    "{}: writes that were lost with the machine's memory are accepted as lost, unless another"
+                            + " replica has them",
                     GroupName.of(group));
         }
         long firstIndex = log.firstIndex();
@@ -228,7 +235,7 @@ public final class ShardRecovery {
     private @Nullable CheckpointManifest load() {
         for (CheckpointManifest manifest : checkpoints.manifests()) {
             if (manifest.index() == splitIndex) {
-                continue; // the machine has that state already
+                continue; // The state machine already has this state.
             }
             if (manifest.index() < log.firstIndex() - 1) {
                 problems.add("checkpoint as of entry " + manifest.index() + ": the log begins later, at "
@@ -260,7 +267,7 @@ public final class ShardRecovery {
         return term;
     }
 
-    /** The members as of the entry before the log's first one. */
+    /** Returns the members as of the entry before the first entry in the log. */
     private Configuration configuration(@Nullable CheckpointManifest loaded, Configuration initial) {
         long before = log.firstIndex() - 1;
         if (before == 0 || before == splitIndex) {
@@ -272,13 +279,15 @@ public final class ShardRecovery {
                 return knownAt(before, manifests, initial);
             }
         }
-        // That of a later entry: what lies between is committed, so nobody goes back to before it.
+        // Use the configuration of a later entry. The entries in between are committed, so the log is never truncated
+        // to before that entry.
         return loaded == null ? Configuration.EMPTY : knownAt(loaded.index(), manifests, initial);
     }
 
     /**
-     * The members as of a checkpoint. Whoever made it without knowing them, and gave it to us, had seen no change of
-     * them from the beginning: what is known of earlier is still true then.
+     * Returns the members as of the checkpoint at {@code index}. A fetched checkpoint has no configuration if its
+     * writer did not know the members. That writer had seen no membership change since the beginning of the log, so the
+     * earlier configuration still applies.
      */
     private static Configuration knownAt(long index, List<CheckpointManifest> newestFirst, Configuration initial) {
         for (CheckpointManifest manifest : newestFirst) {
@@ -302,7 +311,7 @@ public final class ShardRecovery {
                     GroupName.of(group) + ": its state cannot be read, and no other replica has it: "
                             + (problems.isEmpty() ? "there is no checkpoint" : String.join("; ", problems))
                             + ". Its log begins at entry " + log.firstIndex()
-                            + ", what came before is only in the checkpoints. Restore the node's directory, or the"
+                            + ", and earlier data is only in the checkpoints. Restore the node's directory, or the"
                             + " files named, from a copy, or import a backup into an empty node");
         }
         LOG.warn(
@@ -354,14 +363,14 @@ public final class ShardRecovery {
     private static void submit(int group, NodeLog log, Waiting waiting) {
         log.submit(waiting.batch);
         while (log.isStepped() && !waiting.done.isDone() && log.step()) {
-            // until it is written
+            // Step the log manually until the batch is written.
         }
         try {
             waiting.done.join();
         } catch (CompletionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new IllegalStateException(
-                    GroupName.of(group) + ": the log refuses to be written: " + cause.getMessage(), cause);
+                    GroupName.of(group) + ": the log could not be written: " + cause.getMessage(), cause);
         }
     }
 }

@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds, off the event loops, the entries that a split left in a shared bucket, so that the shards can migrate them.
- * There is no hurry, and right after a split the processors have more urgent things to do. All replicas apply a split
- * at the same moment, so how long a node rests depends on its name: then most often some of them are free to serve. Not
- * thread-safe.
+ * Finds the entries that a split left in a shared bucket, so that the shards can migrate them. The search runs outside
+ * the event loops and starts after a delay, because it is not urgent and the processors are busy right after a split.
+ * All replicas apply a split at about the same time, so the delay depends on the node's name. That way, some nodes are
+ * usually free to serve requests. Not thread-safe.
  */
 public final class SplitCleanup {
 
@@ -30,12 +30,14 @@ public final class SplitCleanup {
     private final Executor searching;
     private final LongSupplier nanos;
     private final long restNanos;
-    /** By shard, when it was seen first that there is something to do. */
+    /** The time at which cleanup work was first noticed, by shard. */
     private final Map<Integer, Long> seenNanos = new HashMap<>();
 
     /**
-     * @param shards the states of the node's replicas as they are now
-     * @param searching goes through pieces of the storage, some milliseconds for each
+     * Creates an instance.
+     *
+     * @param shards returns the state machines of the node's current replicas
+     * @param searching runs the searches, each of which scans a part of the storage for a few milliseconds
      * @param nanos a monotonic clock
      */
     public SplitCleanup(
@@ -46,7 +48,7 @@ public final class SplitCleanup {
         this.restNanos = LEAST_REST_NANOS + Math.floorMod(self.hashCode(), RESTS) * (LEAST_REST_NANOS / 2);
     }
 
-    /** Begins what is due; a few times a second. */
+    /** Starts the searches that are due. Must be called a few times a second. */
     public void poll() {
         long now = nanos.getAsLong();
         Set<Integer> waiting = new HashSet<>();

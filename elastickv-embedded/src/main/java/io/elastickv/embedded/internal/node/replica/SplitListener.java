@@ -5,41 +5,41 @@ import io.elastickv.embedded.internal.routing.Claim;
 import java.util.List;
 
 /**
- * Notified when slots of a local replica change owner, so that the router knows the new owner before the old one
- * refuses a call.
+ * Is notified when slots of a local replica change their owner, so that the router knows the new owner before the old
+ * owner rejects a request.
  */
 public interface SplitListener {
 
-    /** Nobody. */
+    /** A listener that does nothing. */
     SplitListener NONE = (child, parent) -> {};
 
     /**
-     * Who owns what.
+     * A shard and the slots that it owns.
      *
-     * @param shard its number
-     * @param epoch of its ownership: of two that claim a slot the one with the larger epoch is right
-     * @param slots all that it has
-     * @param replicas the nodes of its voters, the one that should lead it first
+     * @param shard the id of the shard
+     * @param epoch the ownership epoch; if two shards claim a slot, the shard with the higher epoch owns it
+     * @param slots all slots that the shard owns
+     * @param replicas the nodes of the shard's voters, starting with the preferred leader
      */
     record Owner(int shard, long epoch, List<SlotRange> slots, List<String> replicas) {
 
-        /** The same for those who route. */
+        /** Returns the same information as an ownership claim for the router. */
         public Claim claim() {
             return new Claim(shard, epoch, slots, replicas);
         }
     }
 
     /**
-     * A shard was split. On the loop of the parent, within the apply of the split; must neither block nor throw.
+     * Called on the parent's event loop while a split is being applied. Must not block or throw.
      *
-     * @param child what was split off; its replica here will take part in a moment
-     * @param parent what is left
+     * @param child the shard that was split off, whose local replica starts shortly
+     * @param parent the parent shard with its remaining slots
      */
     void onShardBorn(Owner child, Owner parent);
 
     /**
-     * A shard took slots in, or gave some away and has others left. On its loop, within the apply of that; must neither
-     * block nor throw.
+     * Called when a shard has gained slots, or has given up some slots but still owns others. Called on the shard's
+     * event loop while the change is being applied. Must not block or throw.
      */
     default void onOwnerChanged(Owner owner) {}
 }

@@ -14,52 +14,55 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the state that a split hands over, until the new replica exists and no longer needs its parent's log.
- * Thread-safe; the order of things is in ADR 0013.
+ * Holds the state that a split hands over, until the child replica exists and no longer needs its parent's log. ADR
+ * 0013 describes the order of the steps. Thread-safe.
  */
 public final class SplitOffs implements SplitHost, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SplitOffs.class);
 
     /**
-     * What a split handed over.
+     * The state that a split has handed over.
      *
-     * @param parent whose log has the split
-     * @param birth of the child
-     * @param child its state as of the split; whoever takes it closes it
-     * @param live whether it happens now, not in a replay
-     * @param proposedHere whether this process put the split into the parent's log, as the parent's leader
+     * @param parent the state machine of the shard whose log contains the split
+     * @param birth the split origin of the child
+     * @param child the child's state as of the split; the code that takes this state must close it
+     * @param live whether the split was applied by a running replica, and not replayed during recovery
+     * @param proposedHere whether this process appended the split to the parent's log as the parent's leader
      */
     public record Handed(
             ShardStateMachine parent, ShardBirth birth, ShardStateMachine child, boolean live, boolean proposedHere) {
 
-        /** The number of the shard that was split off. */
+        /** Returns the id of the shard that was split off. */
         public int shard() {
             return birth.shard();
         }
 
-        /** It is safe, or there will be no replica of it here. */
+        /** Releases the parent's log, because the child is durable or will have no replica on this node. */
         void settle() {
             parent.childIsSafe(shard());
         }
 
-        /** There will be no replica of it here that needs this state. */
+        /** Frees the child's state, because no local replica will use it. */
         void drop() {
             child.close();
         }
     }
 
-    /** Knows who put what into the logs. */
+    /** Determines which process proposed a log entry. */
     public interface Proposer {
-        /** Whether this process put the entry at {@code index} into the log of {@code parent}. On the loop of that. */
+        /**
+         * Returns whether this process appended the entry at {@code index} to the log of {@code parent}. Must be called
+         * on the parent's event loop.
+         */
         boolean isHere(int parent, long index);
     }
 
-    /** Where the child of a split that happens now is made. */
+    /** Schedules the creation of the child replica after a live split. */
     public interface Later {
         /**
-         * Runs {@code task} off the loops, once what {@code parent} has applied is on its way to the log; on the loop
-         * of that.
+         * Runs {@code task} outside the event loops, once the entries that {@code parent} has applied are submitted to
+         * the log. Must be called on the parent's event loop.
          *
          * @throws RejectedExecutionException if the node is closing
          */
@@ -67,7 +70,7 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     }
 
     private final Map<Integer, Handed> waiting = new ConcurrentHashMap<>();
-    /** Those with a replica here of which no checkpoint is durable yet. */
+    /** The children that have a local replica but no durable checkpoint yet. */
     private final Map<Integer, Handed> unsafe = new ConcurrentHashMap<>();
 
     private volatile @Nullable Later live;
@@ -76,12 +79,17 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     private volatile SplitListener listener = SplitListener.NONE;
     private volatile boolean closed;
 
-    /** Who is told of splits that happen from now on; those of a replay are over. */
+    /**
+     * Sets the listener for future splits. The listener is not notified of splits that are replayed during recovery.
+     */
     public void onSplit(SplitListener told) {
         listener = told;
     }
 
-    /** The replicas are recovered: from now on each split calls {@code by} soon, by way of {@code later}. */
+    /**
+     * Ends the recovery phase. For each later split, {@code later} runs a task that passes the child's id to {@code
+     * by}.
+     */
     public void live(Later later, IntConsumer by, Proposer knownBy) {
         taker = by;
         proposer = knownBy;
@@ -96,7 +104,7 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
         boolean here = later != null && proposer.isHere(parent.shardId(), child.appliedIndex());
         waiting.put(birth.shard(), new Handed(parent, birth, child, later != null, here));
         if (later == null) {
-            return; // whoever recovers looks for it
+            return; // Recovery collects the child from the waiting map.
         }
         ShardStateMachine.Ownership left = parent.ownership();
         listener.onShardBorn(
@@ -114,39 +122,39 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     public void ownerChanged(ShardStateMachine shard) {
         ShardStateMachine.Ownership now = shard.ownership();
         if (live != null && !now.slots().isEmpty()) {
-            // Where its replicas are is not known here, and has not changed.
+            // The shard's replicas are not known here. They have not changed, so none are reported.
             listener.onOwnerChanged(new SplitListener.Owner(
                     shard.shardId(), now.epoch(), now.slots().ranges(), List.of()));
         }
     }
 
-    /** Those handed over that nobody has taken. */
+    /** Returns the children that were handed over but have not been taken. */
     public Iterable<Handed> waiting() {
         return waiting.values();
     }
 
-    /** Whether {@code shard} was handed over and nobody has taken it. */
+    /** Returns whether {@code shard} was handed over but has not been taken. */
     boolean isWaiting(int shard) {
         return waiting.containsKey(shard);
     }
 
-    /** Takes what was handed over; null if nothing was. */
+    /** Removes and returns the state that was handed over for {@code shard}, or returns null if there is none. */
     @Nullable
     Handed take(int shard) {
         return waiting.remove(shard);
     }
 
-    /** There is a replica of it here; its state is not safe before it has a checkpoint. */
+    /** Records that the child has a local replica, which depends on the parent's log until it has a checkpoint. */
     void hasReplica(Handed handed) {
         unsafe.put(handed.shard(), handed);
     }
 
-    /** Those with a replica here and without a checkpoint, as far as known. */
+    /** Returns the children that have a local replica but are not known to have a checkpoint. */
     public Iterable<Handed> unsafe() {
         return unsafe.values();
     }
 
-    /** The state of {@code shard} is safe without its parent's log, or not needed here any more. */
+    /** Records that {@code shard} no longer needs its parent's log, because it is durable or is gone from this node. */
     void safe(int shard) {
         Handed handed = unsafe.remove(shard);
         if (handed != null) {
@@ -154,7 +162,10 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
         }
     }
 
-    /** Frees what nobody has taken; the next start has it again. After the loops have ended. Idempotent. */
+    /**
+     * Frees the states that have not been taken; the next startup recreates them. Must be called after the event loops
+     * have stopped. Idempotent.
+     */
     @Override
     public void close() {
         if (closed) {
@@ -167,7 +178,7 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
                 try {
                     handed.drop();
                 } catch (RuntimeException e) {
-                    LOG.warn("shard {}: its storage did not close", shard, e);
+                    LOG.warn("shard {}: closing the storage of the split-off state failed", shard, e);
                 }
             }
         }

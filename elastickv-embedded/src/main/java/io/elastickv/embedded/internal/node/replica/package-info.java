@@ -1,4 +1,4 @@
-/** The replicas on a node: how they are made, recovered, split off, run and removed. Start at {@code LocalReplicas}. */
+/** Creates, recovers, splits, runs and removes the replicas on a node. Start reading at {@code LocalReplicas}. */
 @NullMarked
 package io.elastickv.embedded.internal.node.replica;
 
