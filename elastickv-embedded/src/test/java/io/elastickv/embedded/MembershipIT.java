@@ -500,7 +500,7 @@ final class MembershipIT {
                                 .hasMessageContaining("no leader is known for shards [0, 1]")
                                 .hasMessageContaining(
                                         "shard 0: no majority of its replicas remembers it: nodes [n1, n2] have"
-                                                + " lost the data directories with theirs, 1 of 3"
+                                                + " lost the data directories that held their replicas; 1 of 3"
                                                 + " replicas are left and 2 are needed."
                                                 + " Restore the cluster from a backup"));
             }
@@ -537,8 +537,9 @@ final class MembershipIT {
                     .atMost(PATIENCE)
                     .untilAsserted(() -> assertThatThrownBy(() -> alone.awaitReady(Duration.ofSeconds(1)))
                             .isInstanceOf(UnavailableException.class)
-                            .hasMessageContaining("nodes " + lost + " have lost the data directories with theirs")
-                            .hasMessageContaining("There may be newer ones on nodes " + replicas)
+                            .hasMessageContaining(
+                                    "nodes " + lost + " have lost the data directories that held their replicas")
+                            .hasMessageContaining("There may be newer replicas on nodes " + replicas)
                             .hasMessageNotContaining("backup"));
             replicas.forEach(node -> cluster.restart(LocalCluster.numberOf(node)));
             cluster.awaitReady(PATIENCE);

@@ -4,9 +4,9 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the chunks of one peer's large items together. A peer sends one large item after the other, so one buffer is
- * enough; it grows with the bytes that arrived, not with what the first chunk announced. Used under its own lock: for a
- * moment two connections of one peer may have a reader each.
+ * Reassembles the large items of one peer from their chunks. A peer sends large items one after another, so one buffer
+ * is enough. The buffer grows with the bytes that have arrived, not with the size that the first chunk announces. The
+ * methods are synchronized because two connections to the same peer, each with a reader thread, may briefly coexist.
  */
 final class Assembly {
     private final int maxItemBytes;
@@ -20,9 +20,9 @@ final class Assembly {
     }
 
     /**
-     * Takes a chunk.
+     * Adds a chunk.
      *
-     * @return the whole item, read-only, if this was its last chunk
+     * @return the whole item as a read-only buffer if this was its last chunk, otherwise null
      */
     synchronized @Nullable ByteBuffer add(int transferId, int totalBytes, int offset, ByteBuffer part) {
         if (totalBytes > maxItemBytes) {
@@ -33,7 +33,7 @@ final class Assembly {
             total = totalBytes;
             filled = 0;
         } else if (transferId != transfer || totalBytes != total || offset != filled) {
-            // A chunk before this one was lost: the item is lost.
+            // An earlier chunk was lost, so discard the whole item.
             clear();
             return null;
         }

@@ -9,23 +9,23 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a {@link ClusterChannel} needs to know. Use {@link #builder}.
+ * The configuration of a {@link ClusterChannel}. Use {@link #builder} to create one.
  *
- * @param clusterName nodes with different names do not see one another
- * @param nodeName unique in the cluster, at most 255 bytes in UTF-8
- * @param address where others reach the node; port 0 only if storage-less
- * @param bindAddress where it listens
- * @param seeds where other nodes are found; the own address among them does no harm
- * @param discovery gives more such addresses, and may block or throw; null if there is none
- * @param tls null for plain text
- * @param version the active version of its cluster
- * @param storageless a member that keeps no data, such as a client
- * @param incarnation larger at every start of the node of this name
- * @param timeouts how patient the network is
- * @param maxOutboxBytesPerPeer how much may wait for one peer before more of it is dropped: of small messages, and
- *     again of large ones, of which one may always wait
- * @param maxMessageBytes the largest payload, sent or received
- * @param linkFilter what may pass: for tests
+ * @param clusterName the name of the JGroups cluster; nodes with different cluster names do not see each other
+ * @param nodeName the node's name, which must be unique in the cluster and at most 255 bytes long in UTF-8
+ * @param address the address at which other nodes reach this node; only a storage-less node may use port 0
+ * @param bindAddress the address on which this node listens
+ * @param seeds the addresses of other nodes; the list may include this node's own address
+ * @param discovery returns further addresses of nodes, and may block or throw; null if there is no discovery
+ * @param tls the TLS settings, or null for unencrypted connections
+ * @param version the active cluster version
+ * @param storageless whether the node stores no data, as is the case for a client
+ * @param incarnation a number that increases with every start of the node with this name
+ * @param timeouts the intervals and timeouts of the network
+ * @param maxOutboxBytesPerPeer the number of bytes that may be queued for one peer before further messages are dropped.
+ *     The limit applies separately to small and large messages, and a single large message is always accepted.
+ * @param maxMessageBytes the maximum size of a payload that is sent or received
+ * @param linkFilter lets tests drop traffic between nodes
  */
 public record ChannelConfig(
         String clusterName,
@@ -43,13 +43,13 @@ public record ChannelConfig(
         int maxMessageBytes,
         LinkFilter linkFilter) {
 
-    /** Default of {@link #maxOutboxBytesPerPeer}: three of the largest values. */
+    /** The default of {@link #maxOutboxBytesPerPeer}, which is enough for three values of the maximum size. */
     public static final int DEFAULT_MAX_OUTBOX_BYTES_PER_PEER = 64 << 20;
 
-    /** Default of {@link #maxMessageBytes}: the largest value (16 MB) and what surrounds it. */
+    /** The default of {@link #maxMessageBytes}, which is enough for the largest value (16 MB) and its headers. */
     public static final int DEFAULT_MAX_MESSAGE_BYTES = 32 << 20;
 
-    /** Checks the fields against one another. */
+    /** Validates the settings. */
     public ChannelConfig {
         Objects.requireNonNull(timeouts, "timeouts");
         Objects.requireNonNull(linkFilter, "linkFilter");
@@ -64,8 +64,8 @@ public record ChannelConfig(
         }
         if (address.port() == 0 && !storageless) {
             throw new IllegalArgumentException("address " + address
-                    + " has port 0: a node that stores data needs a port that others know; only a storage-less"
-                    + " member may take any");
+                    + " has port 0: a node that stores data needs a fixed port that other nodes know; only a"
+                    + " storage-less member may use an ephemeral port");
         }
         if (maxMessageBytes < 1 || maxOutboxBytesPerPeer < Frames.FRAME_TARGET_BYTES) {
             throw new IllegalArgumentException("maxOutboxBytesPerPeer is " + maxOutboxBytesPerPeer
@@ -75,24 +75,25 @@ public record ChannelConfig(
         seeds = List.copyOf(seeds);
     }
 
-    /** A configuration with the defaults. */
+    /** Returns a builder with the default settings. */
     public static Builder builder(String clusterName, String nodeName, PeerAddress address, long incarnation) {
         return new Builder(clusterName, nodeName, address, incarnation);
     }
 
     /**
-     * How patient the network is, in milliseconds.
+     * The intervals and timeouts of the network, in milliseconds.
      *
-     * @param pingIntervalMillis how often a quiet peer is asked whether it is there
-     * @param unreachableAfterMillis a peer not heard of for so long counts as unreachable
-     * @param connectTimeoutMillis how long one attempt to connect may take
-     * @param reconnectDelayMillis after a failed attempt nothing is sent to the peer for so long
-     * @param joinTimeoutMillis how long JGroups waits for a coordinator's answer before it goes on alone
-     * @param verifySuspectMillis how long JGroups asks a suspected member before it excludes it
-     * @param mergeMinMillis the shortest interval at which separate views look for one another
-     * @param mergeMaxMillis the longest such interval
-     * @param heartbeatMillis JGroups' own heartbeats
-     * @param heartbeatTimeoutMillis a member whose heartbeats stay away for so long is suspected by JGroups
+     * @param pingIntervalMillis the interval at which an idle peer is pinged
+     * @param unreachableAfterMillis how long a peer may be silent before it counts as unreachable
+     * @param connectTimeoutMillis the timeout of one connection attempt
+     * @param reconnectDelayMillis how long nothing is sent to a peer after a failed connection attempt
+     * @param joinTimeoutMillis how long JGroups waits for a coordinator before it creates a view of its own
+     * @param verifySuspectMillis how long JGroups waits for a suspected member before it excludes that member from the
+     *     view
+     * @param mergeMinMillis the minimum interval at which JGroups searches for other views to merge with
+     * @param mergeMaxMillis the maximum interval of that search
+     * @param heartbeatMillis the interval of JGroups' own heartbeats
+     * @param heartbeatTimeoutMillis how long a member's heartbeats may be missing before JGroups suspects the member
      */
     public record Timeouts(
             int pingIntervalMillis,
@@ -106,10 +107,10 @@ public record ChannelConfig(
             int heartbeatMillis,
             int heartbeatTimeoutMillis) {
 
-        /** The defaults. */
+        /** The default timeouts. */
         public static final Timeouts DEFAULT = new Timeouts(200, 1_000, 1_000, 100, 500, 200, 300, 1_000, 1_000, 4_000);
 
-        /** Checks that no interval exceeds the timeout that counts it. */
+        /** Checks that each timeout is at least twice the corresponding interval. */
         public Timeouts {
             if (pingIntervalMillis < 1 || unreachableAfterMillis < 2 * pingIntervalMillis) {
                 throw new IllegalArgumentException("unreachableAfterMillis is " + unreachableAfterMillis

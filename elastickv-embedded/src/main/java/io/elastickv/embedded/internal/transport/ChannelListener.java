@@ -4,40 +4,45 @@ import java.nio.ByteBuffer;
 import java.util.Set;
 
 /**
- * Receives the events and group messages of a node's network.
+ * Receives the network events and the group messages of a node.
  *
- * <p>Called on transport threads and event loops: a method must not block and must be quick, it holds up everything
- * else that comes from the same peer. What it throws is counted and logged, and stops nothing.
+ * <p>The methods are called on transport threads and event loops. They must return quickly and must not block, because
+ * they delay all other traffic from the same peer. An exception is counted and logged, and does not stop the transport.
  */
 public interface ChannelListener {
     /**
-     * A message for a group. Messages may be lost, repeated or overtake one another; each that arrives is whole.
+     * Called when a message for a Raft group arrives. Messages may be lost, duplicated or reordered, but are never
+     * delivered partially.
      *
      * @param from the sender's node name
-     * @param groupId the group it is for
-     * @param payload read-only, position 0; valid only during the call
+     * @param groupId the group that the message is for
+     * @param payload a read-only buffer at position 0, which is valid only during this call
      */
     void groupMessage(String from, int groupId, ByteBuffer payload);
 
     /**
-     * JGroups installed a view. A node that restarted between two views is in {@code left} and in {@code joined}.
+     * Called when JGroups has installed a view. A node that restarted between two views is in both {@code left} and
+     * {@code joined}.
      *
-     * @param joined names that are new in the view
-     * @param left names that are no longer in it
-     * @param members all names in it, this node's included, storage-less members too
+     * @param joined the names that are new in the view
+     * @param left the names that have left the view
+     * @param members all names in the view, including this node and storage-less members
      */
     void viewChanged(Set<String> joined, Set<String> left, Set<String> members);
 
     /**
-     * The failure detector changed its mind about a peer. For one peer the calls alternate, beginning with
-     * {@code true}; a peer that came back with a new incarnation gives {@code false}, then {@code true}. All these
-     * calls come from one thread.
+     * Called when the failure detector finds that a peer has become reachable or unreachable. For each peer, the values
+     * alternate and start with {@code true}. A peer that comes back with a new incarnation is reported as {@code false}
+     * and then as {@code true}. All calls come from the same thread.
      */
     void peerReachable(String peer, boolean reachable);
 
-    /** A node of another cluster looks for somebody at this node's address. Told every now and then while it is so. */
-    default void strangerHeard(PeerAddress stranger) {}
+    /**
+     * Called when a node of another cluster sends frames to this node. Repeated periodically while the frames keep
+     * arriving.
+     */
+    default void strangerHeard(PeerAddress address) {}
 
-    /** Another process takes part in the cluster as this node. Told with each of its frames. */
-    default void twinHeard(PeerAddress twin) {}
+    /** Called for each frame from another process that takes part in the cluster under this node's name. */
+    default void twinHeard(PeerAddress address) {}
 }

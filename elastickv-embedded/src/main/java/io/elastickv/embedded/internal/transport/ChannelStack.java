@@ -34,8 +34,9 @@ import org.jgroups.util.Responses;
 import org.jgroups.util.Util;
 
 /**
- * Builds the JGroups stack of a node. Everything is bound to the node's address and one port; nothing uses multicast.
- * There is no FD_SOCK2: NodeTcp's connections tell of a dead process as well, without a second port (docs/adr/0010).
+ * Builds the JGroups protocol stack of a node. The stack uses only the node's address and a single port, and no
+ * multicast. It has no FD_SOCK2, because the connections of {@link NodeTcp} also reveal a dead process and need no
+ * second port (docs/adr/0010).
  */
 final class ChannelStack {
     static final byte[] STORAGELESS_KEY = Util.stringToBytes("elastickv-storageless");
@@ -44,10 +45,11 @@ final class ChannelStack {
     private ChannelStack() {}
 
     /**
-     * Builds the stack; nothing is opened yet.
+     * Builds the stack without opening any socket.
      *
-     * @param refuses whether a seed is known to be down, or is this node itself: no answer is waited for
-     * @param viewIsComplete whether every node that is reachable is in the view
+     * @param refuses tests whether a seed is known to be down or is this node itself, so that no reply is expected from
+     *     it
+     * @param viewIsComplete returns whether every reachable node is in the view
      */
     static JChannel create(
             ChannelConfig config,
@@ -58,8 +60,8 @@ final class ChannelStack {
             TransportThreads threads)
             throws Exception {
         ChannelConfig.Timeouts timeouts = config.timeouts();
-        // TCPPING warns of port 0, which would matter only if it took other members' ports from this one: it is set
-        // below.
+        // Use a placeholder port here and set the real port below. TCPPING warns about port 0, although that matters
+        // only if it derives other members' ports from this port.
         tcp.setBindAddr(InetAddress.getByName(config.bindAddress().host()))
                 .setBindPort(1)
                 .setPortRange(0);
@@ -72,11 +74,12 @@ final class ChannelStack {
         tcp.tcpNodelay(true);
         tcp.acceptWith(threads);
         tcp.enableSuspectEvents(true).logDetails(false);
-        // The sender thread of a peer is the only one that writes to it. (With the lock, errors of flush() are
-        // swallowed.)
+        // Only a peer's sender thread writes to its connection, so no lock is needed. With the lock, JGroups would also
+        // swallow the errors of flush().
         tcp.useLockToSend(false).logAcceptError(false);
         tcp.getThreadPool().setMinThreads(0).setMaxThreads(64).setKeepAliveTime(10_000);
-        // A node that restarted quickly has a new logical address at the same place: keep no old ones.
+        // A node that restarts quickly has a new logical address at the same physical address, so expire old addresses
+        // soon.
         tcp.setLogicalAddrCacheExpiration(10_000).setLogicalAddrCacheReaperInterval(10_000);
 
         Seeds discovery = new Seeds(seeds, refuses);
@@ -88,18 +91,19 @@ final class ChannelStack {
                 new FD_ALL3().setTimeout(timeouts.heartbeatTimeoutMillis()).setInterval(timeouts.heartbeatMillis());
         VERIFY_SUSPECT2 verify = new VERIFY_SUSPECT2().setTimeout(timeouts.verifySuspectMillis());
         NAKACK2 nakack = new NAKACK2();
-        // While views merge it is an everyday event that a member hears one that is not in its view yet.
+        // While views merge, it is normal to receive messages from a member that is not in the view yet.
         nakack.useMcastXmit(false).setXmitInterval(500).logDiscardMessages(false);
         UNICAST3 unicast = new UNICAST3();
-        // What a member that left has not acknowledged would be sent again for minutes, each time with a warning that
-        // its address is not known any more: end that before the address is forgotten.
+        // Close the connection to a departed member before its address expires from the cache. Otherwise unacknowledged
+        // messages are retransmitted for minutes, each time with a warning about the unknown address.
         unicast.setXmitInterval(500).setConnCloseTimeout(timeouts.heartbeatTimeoutMillis());
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(4 << 20);
         GMS gms = new GMS()
                 .setJoinTimeout(timeouts.joinTimeoutMillis())
-                // The peers know from our goodbye; the coordinator's answer to who leaves says nothing more.
+                // Our GOODBYE item has already notified the peers, so the coordinator's reply adds nothing.
                 .setLeaveTimeout(100)
-                // Who hears only of others that look as well tries again at once: for longer than they may look.
+                // A node that finds only other joining nodes retries immediately. Allow enough attempts to outlast
+                // their searches.
                 .setMaxJoinAttempts(6)
                 .setViewAckCollectionTimeout(1_000)
                 .printLocalAddress(false)
@@ -126,10 +130,10 @@ final class ChannelStack {
     }
 
     /**
-     * A channel with the settings above and no others. The stock one overwrites those of its protocols, once they are
-     * made, with the system properties and environment variables {@code jgroups.bind_addr},
-     * {@code jgroups.external_addr}, {@code jgroups.tcpping.initial_hosts} and the like: in an application server they
-     * are meant for another user of JGroups.
+     * A channel that uses only the settings above. The standard JChannel overrides the settings of its protocols with
+     * system properties and environment variables such as {@code jgroups.bind_addr}, {@code jgroups.external_addr} and
+     * {@code jgroups.tcpping.initial_hosts}. In an application server, those properties are meant for another user of
+     * JGroups.
      */
     private static final class OwnChannel extends JChannel {
         OwnChannel(Protocol... protocols) throws Exception {
@@ -144,14 +148,17 @@ final class ChannelStack {
     }
 
     /**
-     * TCPPING that may be told of seeds later, allows an ephemeral port, and ends the first search when there is nobody
-     * left to wait for: the stock one takes the whole timeout unless it finds a coordinator, so every first start
-     * would.
+     * A TCPPING that accepts more seeds at run time, allows an ephemeral port, and ends the initial search as soon as
+     * no more replies can be expected. The standard TCPPING waits for the whole timeout unless it finds a coordinator,
+     * which would delay every first start.
      */
     static final class Seeds extends TCPPING {
-        private static final long LOOK_MILLIS = 5;
-        /** A member that asked this node itself may be about to answer it. */
-        private static final int QUIET_LOOKS = 4;
+        private static final long CHECK_MILLIS = 5;
+        /**
+         * The number of extra checks before the search ends. A member that has sent its own request to this node may be
+         * about to reply.
+         */
+        private static final int EXTRA_CHECKS = 4;
 
         private final Predicate<PhysicalAddress> refuses;
 
@@ -163,8 +170,8 @@ final class ChannelStack {
             initial_hosts_str = "";
             initial_hosts_set_programmatically = true;
             num_discovery_runs = 1;
-            // Who joins through any member learns of the one that admits it, instead of founding a view of its own
-            // first.
+            // Reply with all known members. A node that joins through any member then learns of the coordinator,
+            // instead of first creating a view of its own.
             return_entire_cache = true;
         }
 
@@ -177,7 +184,7 @@ final class ChannelStack {
         public void findMembers(List<Address> members, boolean initial, Responses responses) {
             super.findMembers(members, initial, responses);
             if (initial) {
-                endWhenAllAreHeard(responses, QUIET_LOOKS);
+                endWhenAllAreHeard(responses, EXTRA_CHECKS);
             }
         }
 
@@ -188,23 +195,23 @@ final class ChannelStack {
                 heard.add(answer.getPhysicalAddr());
                 founded |= answer.isServer();
             }
-            // Who is in a view knows its coordinator, whose answer ends the search.
+            // If a reply came from a member of a view, wait for that view's coordinator, whose reply ends the search.
             boolean all =
                     !founded && initial_hosts.stream().allMatch(seed -> heard.contains(seed) || refuses.test(seed));
             if (all && looks == 0) {
                 responses.done();
             } else if (!responses.isDone()) {
                 Future<?> unused = timer.schedule(
-                        () -> endWhenAllAreHeard(responses, all ? looks - 1 : QUIET_LOOKS),
-                        LOOK_MILLIS,
+                        () -> endWhenAllAreHeard(responses, all ? looks - 1 : EXTRA_CHECKS),
+                        CHECK_MILLIS,
                         TimeUnit.MILLISECONDS,
                         false);
             }
         }
 
         /**
-         * Whoever is known by hearsay could not answer: tells the coordinator, who will be asked next, where this node
-         * is.
+         * Handles a reply, and sends this node's address to a coordinator that was reported by another member. That
+         * coordinator receives the join request next, and could not reply without the address.
          */
         @Override
         protected void handleDiscoveryResponse(PingData data, Address sender) {
@@ -218,7 +225,7 @@ final class ChannelStack {
 
         @Override
         public boolean isDynamic() {
-            return true; // or a transport would not accept port 0
+            return true; // Otherwise the transport would reject port 0.
         }
     }
 }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of a node's discovery.
  *
- * @param others the addresses that the nodes announce which were found, without this one
- * @param gap why there may be more nodes than these; null if all that were found have answered, and this node is among
- *     them
+ * @param others the addresses that the discovered nodes announce, excluding this node
+ * @param gap the reason why the list may be incomplete, or null if all discovered nodes have answered and this node is
+ *     among them
  */
 public record Discovered(List<PeerAddress> others, @Nullable String gap) {}

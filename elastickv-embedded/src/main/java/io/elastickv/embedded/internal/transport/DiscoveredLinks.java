@@ -20,16 +20,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the discovery again and again, on a thread of its own, and keeps links to the nodes that it names. A link goes
- * to the address that its node announces in a handshake: the one that was found may be a second one, or that of a load
- * balancer, and two connections between the same nodes would displace each other.
+ * Polls the discovery on a dedicated thread, and maintains links to the nodes that it returns. Each link uses the
+ * address that the node announces in its handshake. The discovered address may be a second address of the node or
+ * belong to a load balancer, and two connections between the same pair of nodes would keep replacing each other.
  */
 final class DiscoveredLinks {
     private static final Logger log = LoggerFactory.getLogger(DiscoveredLinks.class);
     private static final long INTERVAL_NANOS = 1_000_000_000L;
 
-    /** While every node that is known answers. One that is new or has moved finds the others itself. */
-    private static final long CALM_INTERVAL_NANOS = 10_000_000_000L;
+    /**
+     * The polling interval while all known nodes are reachable. Slow polling is enough, because a node that is new or
+     * has moved contacts the others itself.
+     */
+    private static final long STABLE_INTERVAL_NANOS = 10_000_000_000L;
 
     private static final int MAX_ADDRESSES = 512;
     private static final int PROBES_OF_SELF = 16;
@@ -44,7 +47,7 @@ final class DiscoveredLinks {
     private final WarningThrottle warnings = new WarningThrottle();
     private volatile boolean stopped;
 
-    // Under this object's lock.
+    // Guarded by this.
     private final Map<IpAddress, IpAddress> announced = new HashMap<>();
     private Set<IpAddress> found = Set.of();
     private Set<IpAddress> linked = Set.of();
@@ -102,7 +105,7 @@ final class DiscoveredLinks {
         long askedNanos = 0;
         while (!stopped) {
             try {
-                if (!isCalm() || context.nanos() - askedNanos >= CALM_INTERVAL_NANOS) {
+                if (!isStable() || context.nanos() - askedNanos >= STABLE_INTERVAL_NANOS) {
                     askedNanos = context.nanos();
                     take(resolve(source.call()));
                 }
@@ -113,7 +116,7 @@ final class DiscoveredLinks {
         }
     }
 
-    private boolean isCalm() {
+    private boolean isStable() {
         List<Link> wanted = links.all().stream()
                 .filter(link -> link.learned || link.discovered)
                 .toList();
@@ -129,7 +132,7 @@ final class DiscoveredLinks {
                 preferOwnFamily(resolver.resolve(address.host()))
                         .forEach(ip -> all.add(new IpAddress(ip, address.port())));
             } catch (UnknownHostException e) {
-                log.debug("{}: {} is not known now", context.nodeName(), address);
+                log.debug("{}: the host name of {} cannot be resolved at the moment", context.nodeName(), address);
             }
         }
         if (all.isEmpty()) {
@@ -141,7 +144,10 @@ final class DiscoveredLinks {
         return all;
     }
 
-    /** A name with A and AAAA records has each node twice, and a node may listen on only one of the two. */
+    /**
+     * Keeps only the addresses of this node's own IP version, if there are any. A name with both A and AAAA records
+     * lists each node twice, and a node may listen on only one of the two addresses.
+     */
     private List<InetAddress> preferOwnFamily(List<InetAddress> all) {
         Class<?> family = ((IpAddress) context.tcp().localPhysicalAddress())
                 .getIpAddress()
@@ -150,11 +156,11 @@ final class DiscoveredLinks {
         return same.isEmpty() ? all : same;
     }
 
-    /** What was found before stays: the nodes are still there when the name service is not. */
+    /** Records a failure but keeps the previous result, because the nodes still exist when the name service is down. */
     private synchronized void failed(Throwable cause) {
         String why = "the discovery fails: " + cause;
         if (!stopped && !why.equals(failure)) {
-            log.warn("{}: {}; it is asked again every second", context.nodeName(), why);
+            log.warn("{}: {}; the discovery is retried every second", context.nodeName(), why);
         }
         failure = why;
     }
@@ -170,7 +176,7 @@ final class DiscoveredLinks {
                 try {
                     context.thread("probe", () -> probe(address)).start();
                 } catch (OutOfMemoryError e) {
-                    probing.remove(address); // no thread can be made at the moment
+                    probing.remove(address); // No thread can be started at the moment.
                 }
             }
         }
@@ -186,7 +192,7 @@ final class DiscoveredLinks {
     private void probe(IpAddress address) {
         try {
             Announcement peer = ask(address);
-            // A load balancer that has led to this node may lead to others as well.
+            // If a load balancer routed the probe to this node, try again, because it may route to other nodes too.
             for (int i = 1; i < PROBES_OF_SELF && peer.node().equals(context.nodeName()); i++) {
                 peer = ask(address);
             }
@@ -195,7 +201,8 @@ final class DiscoveredLinks {
                 answered(address, node);
             } else if (warnings.pass(context.nanos())) {
                 log.warn(
-                        "{}: the node at {} announces {} as this one does; set the address of each",
+                        "{}: the node at {} announces {}, which is also this node's address;"
+                                + " give each node its own address",
                         context.nodeName(),
                         address,
                         node);

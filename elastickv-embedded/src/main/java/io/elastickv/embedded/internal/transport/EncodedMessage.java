@@ -3,21 +3,21 @@ package io.elastickv.embedded.internal.transport;
 import java.nio.ByteBuffer;
 
 /**
- * Bytes that know their length and write themselves straight into a frame.
+ * A message that knows its encoded size and writes itself directly into a frame.
  *
- * <p>Both methods are called on the thread that hands the message over, before that call returns: the message may refer
- * to state of the caller and may be reused afterwards. Only a large message to a group is written later, by the thread
- * that sends it: what it refers to must never change. {@link #writeTo} may run under the lock of one outbox: it must
- * only copy bytes.
+ * <p>Both methods are normally called on the thread that sends the message, before the send method returns. The message
+ * may therefore refer to the caller's state and may be reused afterwards. The exception is a large group message, which
+ * the sender thread writes later, so its contents must never change. {@link #writeTo} may run under the lock of an
+ * outbox and must only copy bytes.
  */
 public interface EncodedMessage {
-    /** The exact number of bytes that {@link #writeTo} writes. */
+    /** Returns the exact number of bytes that {@link #writeTo} writes. */
     int size();
 
     /** Writes exactly {@link #size()} bytes at the buffer's position. */
     void writeTo(ByteBuffer out);
 
-    /** A message of these bytes. They are copied when the message is handed over, not before. */
+    /** Returns a message that consists of {@code bytes}. The array is not copied until the message is sent. */
     static EncodedMessage of(byte[] bytes) {
         return new EncodedMessage() {
             @Override

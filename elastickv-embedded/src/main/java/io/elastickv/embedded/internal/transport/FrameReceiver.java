@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes what the transport receives: finds out who sent a frame, whether it is meant for this life of this node, and
- * gives its items to whom they are for. Runs on the reader threads of JGroups' connections and on the event loops;
- * nothing that it calls throws through it.
+ * Processes received frames. Identifies the sender of each frame, checks that the frame is addressed to this
+ * incarnation of this node, and dispatches the frame's items to their handlers. Runs on the reader threads of the bulk
+ * connections and on the event loops. Exceptions from handlers do not propagate to those threads.
  */
 final class FrameReceiver implements NodeTcp.Listener {
     private static final Logger log = LoggerFactory.getLogger(FrameReceiver.class);
@@ -26,8 +26,8 @@ final class FrameReceiver implements NodeTcp.Listener {
     private final LinkFilter filter;
     private final long ownIncarnation;
     private final long ownToken;
-    private final WarningThrottle strangerWarnings = new WarningThrottle();
-    private final WarningThrottle namesakeWarnings = new WarningThrottle();
+    private final WarningThrottle foreignClusterWarnings = new WarningThrottle();
+    private final WarningThrottle duplicateNameWarnings = new WarningThrottle();
     private final WarningThrottle malformedWarnings = new WarningThrottle();
 
     private volatile ClusterId clusterId = ClusterId.NONE;
@@ -35,7 +35,10 @@ final class FrameReceiver implements NodeTcp.Listener {
     private record ClusterId(long high, long low) {
         static final ClusterId NONE = new ClusterId(0, 0);
 
-        /** Nodes that are forming a cluster have no id yet and may talk to anyone. */
+        /**
+         * Returns whether a frame with the given cluster id is accepted. A node that is still forming a cluster has no
+         * id and may talk to any node.
+         */
         boolean accepts(long otherHigh, long otherLow) {
             return (high == otherHigh && low == otherLow)
                     || (otherHigh == 0 && otherLow == 0)
@@ -120,18 +123,18 @@ final class FrameReceiver implements NodeTcp.Listener {
                 take(link, bytes, length);
             }
         } catch (RuntimeException | Error e) {
-            context.callbackFailed(e); // the reader thread of the connection goes on
+            context.callbackFailed(e); // Keep the connection's reader thread alive.
         }
     }
 
-    /** As {@link #frame}, on the thread of an event loop. */
+    /** Like {@link #frame}, for a frame that an event loop has read from a fast connection. */
     void wireFrame(Link link, byte[] bytes, int length) {
         try {
             if (accepts(link.address)) {
                 take(link, bytes, length);
             }
         } catch (RuntimeException | Error e) {
-            context.callbackFailed(e); // the loop goes on
+            context.callbackFailed(e); // Keep the event loop alive.
         }
     }
 
@@ -146,13 +149,14 @@ final class FrameReceiver implements NodeTcp.Listener {
             return;
         }
         if (!clusterId.accepts(received.clusterHigh(), received.clusterLow())) {
-            context.stats().framesOfStrangers.increment();
-            if (strangerWarnings.pass(context.nanos())) {
+            context.stats().framesOfOtherClusters.increment();
+            if (foreignClusterWarnings.pass(context.nanos())) {
                 log.warn(
-                        "{}: drops what {} at {} sends: it belongs to the cluster {}, this node to {}. Either a list of"
-                                + " seeds is wrong, or one of the two has lost its data directory and, without anybody"
-                                + " to ask, founded an empty cluster: start that one with an empty directory while the"
-                                + " other is up, and it comes back",
+                        "{}: dropping messages from {} at {}: it belongs to the cluster {}, this node to {}. Either a"
+                                + " seed list is wrong, or one of the two nodes lost its data directory,"
+                                + " could not reach a member and founded an empty cluster. In that case,"
+                                + " restart that node with an empty"
+                                + " directory while the other node is up, and it rejoins the cluster",
                         context.nodeName(),
                         received.name(bytes),
                         from,
@@ -171,10 +175,10 @@ final class FrameReceiver implements NodeTcp.Listener {
             context.stats().framesStale.increment();
             return;
         }
-        if (link.namesake && namesakeWarnings.pass(context.nanos())) {
-            warnOfNamesake(link);
+        if (link.duplicateName && duplicateNameWarnings.pass(context.nanos())) {
+            warnOfDuplicateName(link);
         }
-        if (link.namesake
+        if (link.duplicateName
                 && context.nodeName().equals(link.name)
                 && received.incarnation() != ownIncarnation
                 && !received.storageless()
@@ -185,14 +189,15 @@ final class FrameReceiver implements NodeTcp.Listener {
             link.failAll();
             link.assembly.clear();
         }
-        boolean news = !link.reachable && !link.namesake;
+        boolean news = !link.reachable && !link.duplicateName;
         link.heardNanos = context.nanos();
         link.heard();
         if (news) {
             monitor.wake();
         }
         if (received.destination() != 0 && received.destination() != ownToken) {
-            // Meant for whoever was at this address before. Tell the sender who is there now.
+            // The frame is for an earlier process at this address. Reply, so that the sender learns the current
+            // identity.
             context.stats().framesStale.increment();
             link.outbox.addStamp(Frames.PONG, -1);
             link.signal();
@@ -205,12 +210,12 @@ final class FrameReceiver implements NodeTcp.Listener {
         });
     }
 
-    private void warnOfNamesake(Link link) {
+    private void warnOfDuplicateName(Link link) {
         String name = String.valueOf(link.name);
-        Link known = links.named(name); // not if it is this node's own
+        Link known = links.named(name); // Null if the duplicate name is this node's own name.
         log.warn(
-                "{}: the process at {} has the name {}, which belongs to the live one at {}: it is answered, but not"
-                        + " taken for that node. Give each node a name of its own",
+                "{}: the process at {} has the name {}, which belongs to the running node at {}. The process gets"
+                        + " replies, but is not treated as that node. Give each node a name of its own",
                 context.nodeName(),
                 link.peerAddress,
                 name,
@@ -231,7 +236,7 @@ final class FrameReceiver implements NodeTcp.Listener {
         return String.format("%016x%016x", high, low);
     }
 
-    /** Takes the items of one frame. */
+    /** Dispatches the items of one frame. */
     private final class Items implements Frames.Items {
         private final Link link;
         private boolean insideChunks;
@@ -242,12 +247,12 @@ final class FrameReceiver implements NodeTcp.Listener {
 
         private String from() {
             String name = link.name;
-            return name == null || link.namesake ? "" : name;
+            return name == null || link.duplicateName ? "" : name;
         }
 
         @Override
         public void group(int groupId, ByteBuffer payload) {
-            if (link.namesake) {
+            if (link.duplicateName) {
                 context.stats().framesStale.increment();
                 return;
             }

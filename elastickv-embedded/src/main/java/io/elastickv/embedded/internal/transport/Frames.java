@@ -6,7 +6,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes that nodes exchange. All numbers are big-endian.
+ * The format of the frames that nodes exchange. All numbers are big-endian, and sizes are in bytes.
  *
  * <pre>
  * frame   = magic(2) version(1) flags(1) clusterId(16) destination(8) nameLength(1) name incarnation(8) item*
@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  *         | CHUNK    transfer(4) total(4) offset(4) length(4) part of an encoded item
  * </pre>
  *
- * <p>The magic number tells a frame from a JGroups message on the same connection: those begin with JGroups' version
- * (5.5.7 is 0x2947; 0xE1A5 would be a release 28). A response names the incarnation of the caller, so an answer meant
- * for an earlier life of a node never ends a call of the present one.
+ * <p>The magic number distinguishes a frame from a JGroups message on the same connection. JGroups messages start with
+ * the JGroups version: 5.5.7 is 0x2947, and 0xE1A5 would be major version 28. A response carries the caller's
+ * incarnation, so a response to a request from before a restart never completes a current request.
  *
- * <p>The destination is the {@link #token} of the node that the sender believes to be at the other end, or 0 if it does
- * not know. A host and port may change hands (a restart, another node on the same port, a load balancer in between);
- * what was meant for another node is not for this one.
+ * <p>The destination is the {@link #token} of the node that the sender expects at the other end, or 0 if the sender
+ * does not know that node. A different process may answer at a host and port after a restart, when another node takes
+ * the port, or behind a load balancer. The receiver drops frames that are addressed to a different process.
  */
 final class Frames {
     static final short MAGIC = (short) 0xE1A5;
@@ -46,22 +46,25 @@ final class Frames {
     static final int PING_BYTES = 1 + 8;
     static final int CHUNK_HEADER_BYTES = 1 + 4 + 4 + 4 + 4;
 
-    /** The largest item header: what a payload of the largest size needs besides. */
+    /** The size of the largest item header, which an item needs in addition to its payload. */
     static final int MAX_ITEM_HEADER_BYTES = RESPONSE_HEADER_BYTES;
 
     static final byte STATUS_OK = 0;
     static final byte STATUS_NO_HANDLER = 1;
     static final byte STATUS_FAILED = 2;
 
-    /** A frame is closed before it grows past this: with JGroups' length it fits one 64 KiB socket write. */
+    /**
+     * The maximum size of a frame of small items. Together with JGroups' length prefix, it fits into one 64 KiB socket
+     * write.
+     */
     static final int FRAME_TARGET_BYTES = (64 << 10) - 16;
 
-    /** Items above this travel in chunks, between the frames of the small ones. */
+    /** Items larger than this size are sent in chunks, interleaved with the frames of small items. */
     static final int INLINE_ITEM_BYTES = 32 << 10;
 
     static final int CHUNK_BYTES = 128 << 10;
 
-    /** No frame of ours is longer; one that claims to be is refused before its bytes are read. */
+    /** The maximum size of any frame. A frame that announces a larger size is rejected before its bytes are read. */
     static final int MAX_FRAME_BYTES = 512 << 10;
 
     private Frames() {}
@@ -74,10 +77,13 @@ final class Frames {
         return 2 + 1 + 1 + CLUSTER_ID_BYTES + 8 + 1 + nameLength + 8;
     }
 
-    /** Where in the header the destination is. */
+    /** The offset of the destination in the frame header. */
     static final int DESTINATION_OFFSET = 2 + 1 + 1 + CLUSTER_ID_BYTES;
 
-    /** Stands for one life of one node: FNV-1a over the name, then the incarnation. Never 0. */
+    /**
+     * Returns the token that identifies one incarnation of a node: the FNV-1a hash of the name followed by the
+     * incarnation. The token is never 0.
+     */
     static long token(byte[] name, long incarnation) {
         long hash = 0xcbf29ce484222325L;
         for (byte b : name) {
@@ -89,7 +95,7 @@ final class Frames {
         return hash == 0 ? 1 : hash;
     }
 
-    /** The header of every frame of a node, ready to be copied; the destination is to be filled in. */
+    /** Returns the header that is copied into every frame of a node. The sender must fill in the destination. */
     static byte[] encodeHeader(byte[] clusterId, byte[] name, long incarnation, boolean storageless) {
         ByteBuffer out = ByteBuffer.allocate(headerBytes(name.length));
         out.putShort(MAGIC).put(VERSION).put((byte) (storageless ? FLAG_STORAGELESS : 0));
@@ -121,7 +127,7 @@ final class Frames {
         }
     }
 
-    /** Where the items of one frame go. */
+    /** Receives the items of one frame. */
     interface Items {
         void group(int groupId, ByteBuffer payload);
 
@@ -141,7 +147,7 @@ final class Frames {
     /**
      * The header of a received frame.
      *
-     * @param nameStart where the sender's name begins in the frame
+     * @param nameStart the offset of the sender's name in the frame
      */
     record Header(
             boolean storageless,
@@ -160,7 +166,10 @@ final class Frames {
         }
     }
 
-    /** Reads the header and leaves the position at the first item; null if it is not one of this version. */
+    /**
+     * Reads the header and positions the buffer at the first item. Returns null if the header is malformed or has
+     * another version.
+     */
     static @Nullable Header readHeader(ByteBuffer in) {
         if (in.remaining() < headerBytes(1) || in.getShort() != MAGIC || in.get() != VERSION) {
             return null;
@@ -179,9 +188,10 @@ final class Frames {
     }
 
     /**
-     * Passes on the items from the position to the end. Items before a malformed one are passed on.
+     * Passes the items between the buffer's position and its limit to {@code sink}. Stops at the first malformed item;
+     * the items before it have been passed on.
      *
-     * @return false if the rest is malformed
+     * @return false if a malformed item was found
      */
     static boolean readItems(ByteBuffer in, Items sink) {
         while (in.hasRemaining()) {

@@ -6,9 +6,9 @@ import org.jgroups.logging.LogFactory;
 import org.jgroups.logging.Slf4jLogImpl;
 
 /**
- * The log of this library's copy of JGroups: SLF4J, with all but errors at DEBUG. What it warns of mends itself, and
- * "no members discovered: creating cluster as coordinator" reads like a split brain, but is about a view, which decides
- * nothing here.
+ * Sends the log of this library's copy of JGroups to SLF4J, and lowers INFO and WARN messages to DEBUG. The conditions
+ * that JGroups warns about resolve themselves. Its message "no members discovered: creating cluster as coordinator"
+ * sounds like a split brain, but concerns only the JGroups view, which does not determine the cluster's membership.
  */
 final class JGroupsLog extends Slf4jLogImpl {
 
@@ -16,7 +16,7 @@ final class JGroupsLog extends Slf4jLogImpl {
         super("io.elastickv.jgroups." + part);
     }
 
-    /** Before JGroups is used. */
+    /** Installs this log. Must be called before JGroups is used. */
     static void install() {
         LogFactory.setCustomLogFactory(new CustomLogFactory() {
             @Override

@@ -10,21 +10,25 @@ import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.MERGE3;
 
 /**
- * MERGE3 that looks for other views only when there is a sign of one. Each search has every node tell every other one
- * of all that it knows; once a second that was the largest part of what an idle node of a larger cluster did.
+ * A MERGE3 that searches for other views mainly when there is evidence that one exists. In each search, every node
+ * sends all that it knows to every other node. With one search per second, that would be most of the work of an idle
+ * node in a large cluster.
  */
 final class LazyMerge extends MERGE3 {
 
-    /** So many searches follow each sign: whoever leads the merge must have heard all sides at the same time. */
+    /**
+     * The number of searches after each sign of another view. Several are needed because the merge leader must have
+     * heard from all views within the same interval.
+     */
     private static final int SEARCHES = 3;
 
-    /** One in so many turns is taken without a sign. */
+    /** Without a sign of another view, only one in this many scheduled searches runs. */
     private static final int ONE_IN = 60;
 
     private final BooleanSupplier viewIsComplete;
     private final AtomicInteger turnsSinceSign = new AtomicInteger();
 
-    /** {@code viewIsComplete} says whether every node that is reachable is in this node's view. */
+    /** Creates the protocol. {@code viewIsComplete} returns whether every reachable node is in this node's view. */
     LazyMerge(BooleanSupplier viewIsComplete) {
         this.viewIsComplete = viewIsComplete;
         setId(ClassConfigurator.getProtocolId(MERGE3.class));
@@ -35,7 +39,7 @@ final class LazyMerge extends MERGE3 {
         return "MERGE3";
     }
 
-    /** Called with each new view. */
+    /** Restarts the periodic search. JGroups calls this method for each new view. */
     @Override
     protected synchronized void startInfoSender() {
         stopInfoSender();

@@ -19,15 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One peer: its outbox, who empties it, the calls that wait for its answers, and what is known of it.
+ * The state of the communication with one peer: its outbox, its sender thread, the RPCs that await its replies, and its
+ * identity.
  *
- * <p>The frames of small items leave over the {@link Wire}, if there is one, by the event loop that owns it. All else,
- * and everything as long as there is no wire, is the sender thread's: only that thread uses JGroups' connection, so
- * only it can block on the peer. It sleeps while there is nothing to send; {@link #signal} wakes it, at most once per
- * sleep.
+ * <p>If there is a fast connection ({@link Wire}), the event loop that owns it sends the frames of small items. The
+ * sender thread sends everything else over the bulk connection, and also sends the small items while there is no fast
+ * connection. Only the sender thread writes to the bulk connection, so no other thread can block on the peer. The
+ * sender thread sleeps while there is nothing to send, and {@link #signal} wakes it at most once per sleep.
  *
- * <p>Frames have one sender at a time, as only that one knows what was not sent. The thread gives the role to a wire
- * between two frames, and has it back when the wire is closed.
+ * <p>Only one party at a time sends the frames of small items, because only the sender knows which frames were not
+ * sent. The sender thread passes this role to a fast connection between two frames, and takes the role back when that
+ * connection closes.
  */
 final class Link {
     private static final Logger log = LoggerFactory.getLogger(Link.class);
@@ -44,15 +46,20 @@ final class Link {
 
     static final long NEVER = -1;
 
-    /** A TLS handshake is dear, and what is refused now will be refused in a moment. */
+    /**
+     * The delay after a refused handshake. A TLS handshake is expensive, and an immediate retry would be refused too.
+     */
     private static final long REFUSED_PAUSE_NANOS = 1_000_000_000L;
 
     private static final long ERROR_PAUSE_NANOS = 100_000_000L;
 
-    /** A loop closes a wire within an iteration; this is how often one looks whether it has. */
+    /**
+     * The interval at which the sender thread checks whether the fast connection has closed. The event loop closes it
+     * within one iteration.
+     */
     private static final long CLOSING_NANOS = 100_000L;
 
-    /** After the end nobody waits for a loop that hangs. */
+    /** How long a stopped link waits for the fast connection to close, in case the event loop hangs. */
     private static final long LAST_WAIT_NANOS = 1_000_000_000L;
 
     final IpAddress address;
@@ -69,60 +76,64 @@ final class Link {
     private volatile boolean wanted;
     private volatile boolean stopped;
 
-    /** The last frame (and all before it) that was handed to a connection. */
+    /** The number of the last frame that was passed to a connection. All earlier frames were passed on too. */
     private volatile long sentFrame;
 
-    /** Until then nothing is sent: the last attempt to connect failed. */
+    /** After a failed connection attempt, nothing is sent until this time. */
     private volatile long closedUntilNanos;
 
-    /** Nobody listened there when this node tried last, and nothing came from there since. */
+    /** Whether the peer's machine refused the last connection attempt and nothing has arrived from the peer since. */
     volatile boolean refused;
 
     private volatile @Nullable Connection connection;
     private int nextTransferId;
 
-    /** Who sends the frames of small items; null while the sender thread does. */
+    /** The fast connection that sends the frames of small items, or null while the sender thread sends them. */
     private final AtomicReference<@Nullable Wire> wire = new AtomicReference<>();
 
-    /** A new connection that the sender thread has not given the frames to yet. */
+    /** A new fast connection to which the sender thread has not yet passed the sending of frames. */
     private final AtomicReference<@Nullable Wire> offered = new AtomicReference<>();
 
-    /** For {@link Wires}: when another attempt to make a wire makes sense, and since when there is none. */
+    /** The state with which {@link Wires} decides when to try opening a fast connection. */
     final WireAttempts wireAttempts = new WireAttempts();
 
-    /** Whether the sender thread is inside a call that may block, for the monitor. */
+    /** Whether the sender thread is in a call that may block. Read by the monitor. */
     private volatile boolean sending;
 
-    // What the peer says of itself. Written by LinkTable under its lock.
+    // The identity that the peer reports. Written by LinkTable under its lock.
     volatile @Nullable String name;
     volatile byte[] nameBytes = new byte[0];
     volatile long incarnation = Long.MIN_VALUE;
     volatile boolean storageless;
 
     /**
-     * Another process has the name and is alive: this one is answered, so that it can be told what is wrong, but
-     * nothing is believed or sent by that name.
+     * Whether another live process already has this peer's name. The peer's requests are answered, so that it can be
+     * informed of the conflict. However, its messages are not attributed to the name, and messages for the name are not
+     * sent to it.
      */
-    volatile boolean namesake;
+    volatile boolean duplicateName;
 
-    /** What outgoing frames name as their destination; 0 as long as nothing was heard. */
+    /** The destination token for outgoing frames, or 0 until a frame has arrived from the peer. */
     volatile long token;
 
-    /** The {@link #token} of the life that said goodbye: what still comes from it is no sign of life. */
+    /**
+     * The {@link #token} of the incarnation that sent GOODBYE. Later frames from that incarnation do not make the peer
+     * reachable.
+     */
     volatile long leftToken;
 
-    // What we know of it.
-    /** One of the configured seeds: pinged even if it is in no view. */
+    // This node's own information about the peer.
+    /** Whether the peer is a configured seed. A seed is pinged even if it is not in the JGroups view. */
     volatile boolean seed;
 
-    /** Told by the layers above, for the name that this link has: pinged likewise. */
+    /** Whether a higher layer supplied this address for the peer's name. Such a peer is pinged like a seed. */
     volatile boolean learned;
 
-    /** Found by the discovery: pinged likewise. */
+    /** Whether the discovery found the peer. Such a peer is pinged like a seed. */
     volatile boolean discovered;
 
     volatile boolean inView;
-    /** When the last frame came; {@link #NEVER} also if the peer is known to be gone. */
+    /** When the last frame arrived, or {@link #NEVER} if none has arrived or the peer is known to be gone. */
     volatile long heardNanos = NEVER;
 
     volatile long lastSendNanos = NEVER;
@@ -147,7 +158,7 @@ final class Link {
         sender.start();
     }
 
-    /** Stops the sender; what waits is dropped. Does not wait for it: see {@link #join}. */
+    /** Stops the sender thread and drops the queued items. Does not wait for the thread; see {@link #join}. */
     void stop() {
         stopped = true;
         Wire current = wire.get();
@@ -161,13 +172,13 @@ final class Link {
         sender.join(millis);
     }
 
-    /** Whether a write is under way, which the peer may be holding up. */
+    /** Returns whether a write is in progress, which the peer may be blocking. */
     boolean isSending() {
         Wire current = wire.get();
         return sending || (current != null && current.isStuck());
     }
 
-    /** Sends what waits, or hands it to whoever does. */
+    /** Triggers the sending of the queued items, by the fast connection, the sender thread or both. */
     void signal() {
         Wire current = wire.get();
         if (current != null) {
@@ -179,7 +190,7 @@ final class Link {
         wakeSender();
     }
 
-    /** Cheap if it is awake. */
+    /** Wakes the sender thread. This is cheap if the thread is already awake. */
     private void wakeSender() {
         wanted = true;
         if (parked && PARKED.compareAndSet(this, true, false)) {
@@ -187,21 +198,24 @@ final class Link {
         }
     }
 
-    /** Whether sending makes sense now, or the last attempt to connect has only just failed. */
+    /** Returns whether items can be sent, which is not the case shortly after a failed connection attempt. */
     boolean isOpen() {
         long until = closedUntilNanos;
         return until == 0 || context.nanos() >= until;
     }
 
     /**
-     * Whether the node of this name is there: it has said who it is, and no goodbye. Before, another may have its
-     * address.
+     * Returns whether the peer has identified itself and has not sent GOODBYE. Until the peer has identified itself, a
+     * different node may be at its address.
      */
     boolean isIdentified() {
         return self || (token != 0 && token != leftToken);
     }
 
-    /** Something came from the peer: who sends can be reached, and may be waiting for an answer. */
+    /**
+     * Records that data has arrived from the peer, and ends any reconnect delay. The peer is evidently reachable and
+     * may be waiting for a reply.
+     */
     void heard() {
         if (closedUntilNanos != 0 || refused) {
             closedUntilNanos = 0;
@@ -209,12 +223,12 @@ final class Link {
         }
     }
 
-    /** Whether everything that was added has been handed to a connection. */
+    /** Returns whether all queued items have been passed to a connection. */
     boolean isDrained() {
         return outbox.isEmpty() && !isSending();
     }
 
-    /** Closes all connections to the peer, without a word: also frees a thread that is blocked writing to one. */
+    /** Closes all connections to the peer abruptly. This also releases a thread that is blocked writing to the peer. */
     void disconnect() {
         context.tcp().dropConnection(address);
         Wire current = wire.get();
@@ -223,13 +237,13 @@ final class Link {
         }
     }
 
-    // ---- the wire
+    // ---- the fast connection
 
     boolean hasWire() {
         return wire.get() != null || offered.get() != null;
     }
 
-    /** The frames may leave over this connection from now on. */
+    /** Offers a new fast connection, to which the sender thread then passes the sending of frames. */
     void offer(Wire opened) {
         Wire before = offered.getAndSet(opened);
         if (before != null) {
@@ -241,15 +255,15 @@ final class Link {
         wakeSender();
     }
 
-    /** Whether that connection is the one that sends the frames. */
+    /** Returns whether the given fast connection currently sends the frames. */
     boolean sendsOver(Wire asking) {
         return wire.get() == asking;
     }
 
     /**
-     * A frame is about to be sent over the wire.
+     * Prepares a frame that is about to be sent over the fast connection, and records it as sent.
      *
-     * @return false if the filter, which plays a network that loses packets, has lost it
+     * @return false if the link filter, which simulates packet loss, drops the frame
      */
     boolean taken(OutFrame frame) {
         sentFrame = frame.number;
@@ -261,19 +275,19 @@ final class Link {
         return true;
     }
 
-    /** A wire has ended, and its loop sends nothing more. */
+    /** Called when a fast connection has closed and its event loop sends nothing more over it. */
     void wireClosed(Wire closed) {
         if (wire.compareAndSet(closed, null)) {
             failSent();
             if (reachable) {
-                // Ask at once whether the process is still there.
+                // Check immediately whether the peer's process is still alive.
                 outbox.addStamp(Frames.PING, context.nanos());
             }
             wakeSender();
         }
     }
 
-    /** Lets a new wire send the frames. */
+    /** Passes the sending of frames to a newly offered fast connection, if there is one. */
     private void takeOffer() {
         Wire next = offered.getAndSet(null);
         if (next == null) {
@@ -283,7 +297,7 @@ final class Link {
         closedUntilNanos = 0;
         refused = false;
         wire.set(next);
-        log.debug("{}: the event loop exchanges frames with {} itself", context.nodeName(), this);
+        log.debug("{}: the fast connection to {} is open", context.nodeName(), this);
         if (next.isClosed()) {
             wire.compareAndSet(next, null);
         } else {
@@ -292,17 +306,17 @@ final class Link {
     }
 
     /**
-     * Ends the wire, if there is one, and waits until its loop has let go: only then does this thread know what was not
-     * sent.
+     * Closes the fast connection, if there is one, and waits until its event loop has stopped sending. Only then does
+     * the sender thread know which frames were not sent. Returns false if the wait timed out.
      */
-    private boolean takeFramesBack(long patienceNanos) {
+    private boolean takeFramesBack(long timeoutNanos) {
         Wire current = wire.get();
         if (current == null) {
             return true;
         }
         current.closeSoon();
         long began = context.nanos();
-        while (wire.get() == current && context.nanos() - began < patienceNanos) {
+        while (wire.get() == current && context.nanos() - began < timeoutNanos) {
             LockSupport.parkNanos(this, CLOSING_NANOS);
         }
         return wire.get() == null;
@@ -310,7 +324,7 @@ final class Link {
 
     // ---- the sender thread
 
-    /** Sends a first frame, so that the peer learns who is here and answers who it is. */
+    /** Sends a ping, so that both sides learn each other's identity. */
     void greet() {
         outbox.addStamp(Frames.PING, context.nanos());
         signal();
@@ -330,8 +344,8 @@ final class Link {
                 }
                 parked = false;
             } catch (RuntimeException | Error e) {
-                // Such as when there is no memory, or no thread can be made, at the moment.
-                beginAnew(e);
+                // For example, the process has temporarily run out of memory or threads.
+                resetAfterError(e);
                 LockSupport.parkNanos(this, ERROR_PAUSE_NANOS);
             }
         }
@@ -344,21 +358,27 @@ final class Link {
         }
     }
 
-    private void beginAnew(Throwable cause) {
+    private void resetAfterError(Throwable cause) {
         try {
-            connection = null; // what was half written must not be continued
+            connection = null; // A partly written message must not be continued.
             takeFramesBack(Long.MAX_VALUE);
             context.tcp().dropConnection(address);
             failSent();
             fail(outbox.dropAll(), true);
-            log.error("{}: sending to {} failed; it is tried again", context.nodeName(), describe(), cause);
+            log.error(
+                    "{}: sending to {} failed; the queued messages were dropped and the link reconnects",
+                    context.nodeName(),
+                    describe(),
+                    cause);
         } catch (RuntimeException | Error again) {
-            // There is still no memory. What waits ends when its time is up.
+            // Memory is still exhausted. The pending RPCs fail when they time out.
             context.stats().callbackFailures.increment();
         }
     }
 
-    /** Sends at most one of each kind. Returns whether there was anything. */
+    /**
+     * Sends the queued JGroups messages, at most one frame and at most one chunk. Returns whether anything was queued.
+     */
     private boolean sendSome() {
         byte[] jgroups = outbox.takeJGroups();
         OutFrame frame = wire.get() == null ? outbox.takeFrame() : null;
@@ -367,7 +387,7 @@ final class Link {
             return false;
         }
         if (!context.mayReach(this)) {
-            // The filter plays a network that loses packets: they count as sent.
+            // The link filter simulates packet loss, so the items count as sent.
             if (frame != null) {
                 sentFrame = frame.number;
                 outbox.recycle(frame);
@@ -394,7 +414,7 @@ final class Link {
             if (current != connection) {
                 connection = current;
                 if (transfer != null) {
-                    transfer.offset = 0; // the chunks before may have been lost with the old connection
+                    transfer.offset = 0; // The earlier chunks may have been lost with the old connection.
                 }
             }
             closedUntilNanos = 0;
@@ -407,7 +427,8 @@ final class Link {
                     jgroups = outbox.takeJGroups();
                 }
                 if (frame != null) {
-                    sentFrame = frame.number; // before the attempt: if it fails, nobody knows what arrived
+                    // Mark the frame as sent first, because even a failed write may have delivered it.
+                    sentFrame = frame.number;
                     transmit(current, frame.bytes(), frame.buffer.limit());
                     outbox.recycle(frame);
                 }
@@ -433,7 +454,7 @@ final class Link {
         count(length);
     }
 
-    /** Writes into the header of a frame from whom and for whom it is. */
+    /** Writes the sender and the destination into the header of a frame. */
     private void address(byte[] frame) {
         byte[] header = context.header();
         System.arraycopy(header, 0, frame, 0, header.length);
@@ -489,7 +510,7 @@ final class Link {
         if (e instanceof ConnectException
                 && e.getMessage() != null
                 && e.getMessage().contains("refused")) {
-            // Nobody listens: the process is gone. A silent network would have given a timeout.
+            // The connection was refused, so the process is gone. A network partition would cause a timeout.
             refused = true;
             markSilent();
         }
@@ -503,27 +524,27 @@ final class Link {
         if (transfer != null && !transfer.done()) {
             Call call = transfer.call;
             if (call == null || call.frame != 0) {
-                transfer.offset = 0; // again, over the next connection
+                transfer.offset = 0; // Send the whole item again over the next connection.
             } else {
-                outbox.endTransfer(transfer); // its last chunk was on the way
+                outbox.endTransfer(transfer); // The last chunk may have arrived, so the request must not be repeated.
             }
         }
         failSent();
     }
 
-    /** The failure detector is to take the peer for unreachable now. */
+    /** Makes the failure detector treat the peer as unreachable immediately. */
     void markSilent() {
         heardNanos = NEVER;
         context.wakeMonitor();
     }
 
-    /** JGroups says that a connection to this peer was closed. */
+    /** Called when JGroups reports that a bulk connection to this peer was closed. */
     void connectionClosed(Connection closed) {
         if (closed == connection) {
             connection = null;
             failSent();
             if (reachable) {
-                // Ask at once whether the process is still there.
+                // Check immediately whether the peer's process is still alive.
                 outbox.addStamp(Frames.PING, context.nanos());
                 signal();
             }
@@ -553,13 +574,16 @@ final class Link {
         }
     }
 
-    /** Ends all calls that wait, such as when the peer restarted or became unreachable. */
+    /** Fails all pending RPCs, for example because the peer has restarted or become unreachable. */
     void failAll() {
         failCalls(pending.removeIf(call -> true), RpcFailure.NO_ANSWER);
     }
 
-    /** The peer does not listen: ends all calls and frees what waits. It would be stale by the time it is back. */
-    void giveUpWaiting() {
+    /**
+     * Fails all pending RPCs and drops the queued items of an unresponsive peer. The items would be stale by the time
+     * the peer is back.
+     */
+    void abandonPending() {
         failAll();
         Outbox.Dropped dropped = outbox.dropAll();
         if (dropped.bytes() > 0) {

@@ -1,40 +1,40 @@
 package io.elastickv.embedded.internal.transport;
 
-/** What a {@link Link} needs of its channel. */
+/** The settings and services of the channel that a {@link Link} uses. */
 interface LinkContext {
     String nodeName();
 
     NodeTcp tcp();
 
-    /** The header of every outgoing frame, as of now. */
+    /** Returns the current header for outgoing frames. */
     byte[] header();
 
     int headerBytes();
 
     int maxOutboxBytes();
 
-    /** The largest item, its header included. */
+    /** Returns the maximum size of an item, including its header. */
     int maxItemBytes();
 
     long reconnectDelayNanos();
 
-    /** Nanoseconds since some moment before the channel was made; never negative. */
+    /** Returns the nanoseconds since an arbitrary time before the channel was created. The result is never negative. */
     long nanos();
 
     TransportStats stats();
 
-    /** Whether the link filter lets messages go to this peer. */
+    /** Returns whether the link filter allows messages to this peer. */
     boolean mayReach(Link link);
 
-    /** Whether the link filter lets messages come from this peer. */
+    /** Returns whether the link filter allows messages from this peer. */
     boolean mayHear(Link link);
 
     void wakeMonitor();
 
-    /** Counts and logs what a callback or listener threw. */
+    /** Counts and logs an exception that a callback or listener threw. */
     void callbackFailed(Throwable e);
 
-    /** Ends a call. What the callback throws is logged. */
+    /** Reports the failure of an RPC to its callback. An exception from the callback is logged. */
     void finish(RpcCallback callback, RpcFailure failure);
 
     Thread thread(String role, Runnable body);

@@ -1,20 +1,20 @@
 package io.elastickv.embedded.internal.transport;
 
 /**
- * Decides which bytes cross the network: the seam through which tests partition a cluster.
+ * Decides which messages may cross the network. Tests use a filter to partition a cluster.
  *
- * <p>Asked for every message before it is sent (by the sender) and after it has arrived (by the receiver), JGroups' own
- * traffic included. A message that is not allowed vanishes, as on a network that drops packets. Called on transport
- * threads, concurrently.
+ * <p>The sender consults the filter before it sends a message, and the receiver consults it again after the message has
+ * arrived. This includes JGroups' own traffic. A rejected message is silently dropped, like a lost packet. The filter
+ * is called concurrently on transport threads.
  */
 @FunctionalInterface
 public interface LinkFilter {
-    /** Everything passes. */
+    /** A filter that allows all messages. */
     LinkFilter OPEN = (from, to) -> true;
 
-    /** Whether a message from one node's address to another's may pass. */
+    /** Returns whether a message from the node at {@code from} to the node at {@code to} is allowed. */
     boolean allows(PeerAddress from, PeerAddress to);
 
-    /** A node listens at this address from now on. */
+    /** Called when a node has started listening at {@code address}. */
     default void nodeStarted(String nodeName, PeerAddress address) {}
 }

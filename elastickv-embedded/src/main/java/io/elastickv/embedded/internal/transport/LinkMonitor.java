@@ -10,24 +10,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The failure detector between nodes, and the clock of the calls: one thread per node.
+ * The failure detector of a node, which also times out RPCs. It runs on one thread.
  *
- * <p>A peer is reachable while some frame came from it within the timeout. A peer that was quiet for one interval is
- * pinged; so busy links cost nothing. It counts as unreachable at once when its machine refuses connections or when it
- * said goodbye. JGroups' views are not asked: the two sides of a healed partition talk before their views merge.
+ * <p>A peer is reachable if a frame has arrived from it within the timeout. A peer is pinged only after its link has
+ * been idle for one ping interval, so busy links need no extra traffic. A peer becomes unreachable immediately when its
+ * machine refuses connections or when the peer sends GOODBYE. The JGroups view is not used for this decision, because
+ * the two sides of a healed partition can communicate before their views merge.
  */
 final class LinkMonitor {
     private static final Logger log = LoggerFactory.getLogger(LinkMonitor.class);
 
-    /** Calls end at most this much after their deadline. */
+    /** The minimum sleep time, and therefore the maximum time by which an RPC's timeout is delayed. */
     private static final long MIN_SLEEP_NANOS = 4_000_000;
 
-    /** A silent peer's connection is replaced so often: TCP's own retries become minutes apart. */
+    /**
+     * The connection to a silent peer is replaced after this many timeouts, because TCP's own retransmissions back off
+     * to intervals of minutes.
+     */
     private static final int RECONNECT_AFTER_TIMEOUTS = 3;
 
     private static final long FORGET_AFTER_NANOS = 60_000_000_000L;
 
-    /** More than a loop makes for a peer in an iteration: it waits because the network does not take it. */
+    /**
+     * The queue size that indicates a saturated network. An event loop produces less than this for one peer in one
+     * iteration.
+     */
     private static final long BACKLOG_BYTES = 256 << 10;
 
     private final LinkContext context;
@@ -47,7 +54,7 @@ final class LinkMonitor {
     private long lastPingNanos;
     private final AtomicLong saturatedNanos = new AtomicLong();
 
-    /** What the listener was told last of one name. */
+    /** The state of one peer name as it was last reported to the listener. */
     private static final class Peer {
         Link link;
         long incarnation;
@@ -96,7 +103,7 @@ final class LinkMonitor {
         }
     }
 
-    /** Runs it on the monitor's thread, soon. After the stop: here and now. */
+    /** Runs the task on the monitor's thread, or on the calling thread if the monitor has stopped. */
     void execute(Runnable task) {
         tasks.add(task);
         wake();
@@ -105,7 +112,7 @@ final class LinkMonitor {
         }
     }
 
-    /** A call with this deadline was added. */
+    /** Ensures that the monitor wakes up in time for a new RPC with the given deadline. */
     void watch(long deadlineNanos) {
         if (deadlineNanos < nextWakeNanos) {
             wake();
@@ -119,7 +126,10 @@ final class LinkMonitor {
                 runTasks();
                 tick(context.nanos());
             } catch (RuntimeException | Error e) {
-                log.error("{}: the monitor of the links failed in one round", context.nodeName(), e);
+                log.error(
+                        "{}: a check of the failure detector threw an exception; the failure detector continues",
+                        context.nodeName(),
+                        e);
             }
             long sleep = nextWakeNanos - context.nanos();
             if (!woken && !stopped && sleep > 0) {
@@ -135,12 +145,18 @@ final class LinkMonitor {
         }
     }
 
-    /** For how long there has been a backlog for peers that can be reached, by samples. Any thread. */
+    /**
+     * Returns the total time during which the outboxes of reachable peers had a backlog, estimated by sampling. May be
+     * called on any thread.
+     */
     long saturatedNanos() {
         return saturatedNanos.get();
     }
 
-    /** A backlog for one peer of several says only that this peer is slow. */
+    /**
+     * Returns whether the network is saturated. If there are several peers, a backlog for just one of them means only
+     * that this peer is slow.
+     */
     private boolean hasBacklog() {
         int reachable = 0;
         int backlogged = 0;
@@ -159,7 +175,7 @@ final class LinkMonitor {
         }
         long late = now - lastTickNanos - 2 * pingNanos;
         lastTickNanos = now;
-        // From here on a call whose deadline comes before the next regular round wakes this thread: see watch().
+        // From this point, a new RPC whose deadline is before the next regular tick wakes this thread; see watch().
         nextWakeNanos = now + pingNanos / 2;
         boolean ping = now - lastPingNanos >= pingNanos;
         if (ping) {
@@ -169,7 +185,7 @@ final class LinkMonitor {
         for (Link link : links.all()) {
             long heard = link.heardNanos;
             if (late > 0 && heard > 0) {
-                // This process stood still: what it did not hear meanwhile is nobody's silence.
+                // This process was paused. The pause must not count as silence of the peers.
                 link.heardNanos = heard + late;
             }
             link.expireCalls(now);
@@ -179,7 +195,7 @@ final class LinkMonitor {
                 wires.keep(link, now);
             }
         }
-        judge(now);
+        updateReachability(now);
         nextWakeNanos = Math.max(wake, now + MIN_SLEEP_NANOS);
     }
 
@@ -198,15 +214,15 @@ final class LinkMonitor {
             context.tcp().forget(link.address);
             return;
         }
-        long patience = RECONNECT_AFTER_TIMEOUTS * unreachableNanos;
-        if (silence > patience && now - link.reconnectedNanos > patience) {
+        long reconnectAfterNanos = RECONNECT_AFTER_TIMEOUTS * unreachableNanos;
+        if (silence > reconnectAfterNanos && now - link.reconnectedNanos > reconnectAfterNanos) {
             link.reconnectedNanos = now;
-            link.giveUpWaiting();
+            link.abandonPending();
             link.disconnect();
         }
     }
 
-    private void judge(long now) {
+    private void updateReachability(long now) {
         for (Map.Entry<String, Link> entry : links.names()) {
             String name = entry.getKey();
             Link link = entry.getValue();
@@ -223,18 +239,19 @@ final class LinkMonitor {
                 if (peer.link != link) {
                     peer.link.reachable = false;
                 }
-                tell(name, false, reachable ? "restarted or moved" : "silent");
+                notifyListener(name, false, reachable ? "restarted or moved" : "silent");
                 if (!reachable) {
-                    link.giveUpWaiting();
+                    link.abandonPending();
                     if (link.isSending()) {
-                        // Stuck in a write. JGroups' acceptor would wait for it when the peer comes back.
+                        // The sender is blocked in a write. JGroups' acceptor would wait for that write when the peer
+                        // reconnects.
                         link.disconnect();
                     }
                 }
             }
             if (!peer.reachable && reachable) {
                 peer.reachable = true;
-                tell(name, true, "heard");
+                notifyListener(name, true, "heard");
             }
             peer.link = link;
             peer.incarnation = incarnation;
@@ -244,19 +261,23 @@ final class LinkMonitor {
             if (links.named(entry.getKey()) == null) {
                 it.remove();
                 if (entry.getValue().reachable) {
-                    tell(entry.getKey(), false, "gone");
+                    notifyListener(entry.getKey(), false, "gone");
                 }
             }
         }
     }
 
-    private void tell(String name, boolean reachable, String why) {
+    private void notifyListener(String name, boolean reachable, String why) {
         log.debug("{}: {} is {} ({})", context.nodeName(), name, reachable ? "reachable" : "unreachable", why);
         try {
             listener.peerReachable(name, reachable);
         } catch (RuntimeException e) {
             context.stats().callbackFailures.increment();
-            log.warn("{}: the listener failed on the reachability of {}", context.nodeName(), name, e);
+            log.warn(
+                    "{}: the listener threw an exception when the reachability of {} changed",
+                    context.nodeName(),
+                    name,
+                    e);
         }
     }
 }

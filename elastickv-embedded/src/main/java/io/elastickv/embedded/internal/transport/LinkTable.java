@@ -9,10 +9,11 @@ import org.jgroups.stack.IpAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The peers of a node, by address and by name.
+ * The links of a node, indexed by address and by node name.
  *
- * <p>Addresses come first: seeds, and whoever sends a frame. A name belongs to the link over which its newest
- * incarnation was heard. Lookups take no lock; changes take this object's.
+ * <p>A link is created for an address, such as that of a seed or of the sender of a frame. A name is then assigned to
+ * the link over which the newest incarnation of that node was heard. Lookups are lock-free, and changes synchronize on
+ * this object.
  */
 final class LinkTable {
     private final ConcurrentHashMap<IpAddress, Link> byAddress = new ConcurrentHashMap<>();
@@ -24,20 +25,23 @@ final class LinkTable {
         this.context = context;
     }
 
-    /** The link to an address, made if there is none; null after the channel was closed. */
+    /**
+     * Returns the link to an address, and creates the link if necessary. After the channel is closed, returns null
+     * instead of creating a link.
+     */
     @Nullable
     Link to(IpAddress address) {
         Link link = byAddress.get(address);
         return link != null ? link : create(address);
     }
 
-    /** The link to an address, if there is one. */
+    /** Returns the link to an address, or null if there is none. */
     @Nullable
     Link at(IpAddress address) {
         return byAddress.get(address);
     }
 
-    /** Whether nobody listens at an address, or only this node itself. */
+    /** Returns whether the address refuses connections or is this node's own address. */
     boolean refuses(PhysicalAddress address) {
         Link link = address instanceof IpAddress ip ? at(ip) : null;
         return context.tcp().isSelf(address) || (link != null && link.refused);
@@ -66,14 +70,17 @@ final class LinkTable {
         return byName.entrySet();
     }
 
-    /** JGroups' view, or the catalog, says that this name is found at this link. What a frame said counts for more. */
+    /**
+     * Suggests a link for a name, based on the JGroups view or the catalog. An identity learned from a frame takes
+     * precedence.
+     */
     synchronized void suggest(String name, Link link) {
         Link known = byName.get(name);
         if (known == link || name.equals(context.nodeName()) || (link.name != null && !name.equals(link.name))) {
             return;
         }
         if (known == null || (!known.reachable && link.incarnation >= known.incarnation)) {
-            give(name, link);
+            assignName(name, link);
             if (link.name == null) {
                 link.nameBytes = Frames.nameBytes(name);
                 link.name = name;
@@ -82,8 +89,9 @@ final class LinkTable {
     }
 
     /**
-     * The link for the sender of a frame: a new one if the address has passed to another node. A link never changes its
-     * name, so nothing that waits in it for one node can reach the other. Null after the channel was closed.
+     * Returns the link for the sender of a frame, which is a new link if a different node has taken over the address. A
+     * link never changes its name, so items queued for one node cannot reach another node. Returns null if the channel
+     * is closed or the link was replaced concurrently.
      */
     @Nullable
     Link ofSender(Link link, Frames.Header header, byte[] frame) {
@@ -105,19 +113,19 @@ final class LinkTable {
         return link;
     }
 
-    /** What {@link #identify} found out. */
+    /** The result of {@link #identify}. */
     enum Sender {
-        /** As before. */
+        /** The sender's identity has not changed, or the link had no earlier incarnation. */
         KNOWN,
-        /** A node that was not known, or a new life of one: calls to its former life have no answer. */
+        /** The sender is a new incarnation, so RPCs to the previous incarnation will get no reply. */
         NEW,
-        /** A former life of a node: what it sends is to be ignored. */
+        /** The sender is an earlier incarnation of a node, and its frames must be ignored. */
         STALE
     }
 
-    /** Learns from the header of a frame who is at the other end of a link. */
+    /** Updates the identity of a link's peer from the header of a frame. */
     Sender identify(Link link, Frames.Header header, byte[] frame) {
-        if (header.incarnation() == link.incarnation && !link.namesake && header.named(frame, link.nameBytes)) {
+        if (header.incarnation() == link.incarnation && !link.duplicateName && header.named(frame, link.nameBytes)) {
             return Sender.KNOWN;
         }
         return identifyChanged(link, header, frame);
@@ -126,37 +134,39 @@ final class LinkTable {
     private synchronized Sender identifyChanged(Link link, Frames.Header header, byte[] frame) {
         String name = header.name(frame);
         if (byAddress.get(link.address) != link || (link.name != null && !name.equals(link.name))) {
-            return Sender.STALE; // it was replaced or named just now
+            return Sender.STALE; // The link was concurrently replaced or given another name.
         }
         Link known = byName.get(name);
         Link alive = known != null && known != link && known.reachable ? known : null;
         if (known == link && link.reachable && header.incarnation() < link.incarnation) {
-            return Sender.STALE; // After silence it would be the next life, begun with a clock that was set back.
+            // A lower incarnation is stale only while the peer is reachable. After a silence, it is a restart with a
+            // clock that was set back.
+            return Sender.STALE;
         }
         boolean sameProcess = alive != null && header.incarnation() == alive.incarnation;
 
-        boolean sameLife = link.incarnation == header.incarnation();
+        boolean sameIncarnation = link.incarnation == header.incarnation();
         boolean firstTime = link.incarnation == Long.MIN_VALUE;
         setIdentity(link, header, name, frame);
 
-        // Whoever is alive keeps its name: another process that came under it may be a mistake, and soon be refused.
-        link.namesake = !sameProcess && (alive != null || (!link.self && name.equals(context.nodeName())));
-        if (link.namesake || sameProcess) {
-            return sameLife || firstTime ? Sender.KNOWN : Sender.NEW;
+        // A live node keeps its name. A second process with that name may be misconfigured and about to be refused.
+        link.duplicateName = !sameProcess && (alive != null || (!link.self && name.equals(context.nodeName())));
+        if (link.duplicateName || sameProcess) {
+            return sameIncarnation || firstTime ? Sender.KNOWN : Sender.NEW;
         }
-        give(name, link);
+        assignName(name, link);
         if (known != null && known != link) {
             known.failAll();
         }
-        return sameLife || firstTime ? Sender.KNOWN : Sender.NEW;
+        return sameIncarnation || firstTime ? Sender.KNOWN : Sender.NEW;
     }
 
-    private void give(String name, Link link) {
+    private void assignName(String name, Link link) {
         byName.put(name, link);
-        link.namesake = false;
+        link.duplicateName = false;
     }
 
-    /** The link that had this name is gone: the node may be known at a second address. */
+    /** Reassigns a name whose link was removed, if the node is also known at another address. */
     private void findAgain(String name) {
         Link best = null;
         for (Link link : byAddress.values()) {
@@ -165,7 +175,7 @@ final class LinkTable {
             }
         }
         if (best != null) {
-            give(name, best);
+            assignName(name, best);
         }
     }
 
@@ -177,7 +187,10 @@ final class LinkTable {
         link.token = Frames.token(link.nameBytes, header.incarnation());
     }
 
-    /** The layers above know where a name is found; what they said of it before is void. */
+    /**
+     * Records the link for a name as supplied by a higher layer, replacing any link that was supplied for the name
+     * before.
+     */
     synchronized void learn(String name, Link link) {
         for (Link other : byAddress.values()) {
             if (other != link && name.equals(other.name)) {
@@ -197,7 +210,7 @@ final class LinkTable {
         link.stop();
     }
 
-    /** No link is made from now on. */
+    /** Prevents the creation of further links. */
     synchronized void close() {
         closed = true;
     }

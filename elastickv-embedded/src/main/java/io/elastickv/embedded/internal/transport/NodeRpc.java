@@ -9,12 +9,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls between nodes. Thread-safe; no method blocks.
+ * Sends and serves RPCs between nodes. Thread-safe, and no method blocks.
  *
- * <p>A call is sent at most once: never again after a lost connection. Calls may overtake one another. Calls to the own
- * node work and take the same way, without the socket. Calls and answers share the frames of the group messages. They
- * leave at once, or with the thread's next {@link ClusterChannel#flush()} if it asked for that with
- * {@link ClusterChannel#batchSendsOfThisThread()}.
+ * <p>A request is sent at most once and is not repeated after a lost connection. Requests may be reordered. A request
+ * to the local node takes the same path as any other, but without a socket. Requests and replies share frames with the
+ * group messages. They are sent immediately, or on the thread's next {@link ClusterChannel#flush()} if the thread has
+ * called {@link ClusterChannel#batchSendsOfThisThread()}.
  */
 public final class NodeRpc {
     private static final Logger log = LoggerFactory.getLogger(NodeRpc.class);
@@ -28,43 +28,43 @@ public final class NodeRpc {
     }
 
     /**
-     * Answers calls of this method from now on.
+     * Registers the handler for an RPC method.
      *
-     * @throws IllegalStateException if there is a handler for it
+     * @throws IllegalStateException if the method already has a handler
      */
     public void register(int method, RpcHandler handler) {
         if (handlers.putIfAbsent(method, handler) != null) {
-            throw new IllegalStateException("method " + method + " is answered already");
+            throw new IllegalStateException("method " + method + " already has a handler");
         }
     }
 
-    /** Stops answering calls of this method: their callers get {@link RpcFailure#NOT_SENT}. */
+    /** Removes the handler for an RPC method. Later requests fail with {@link RpcFailure#NOT_SENT}. */
     public void unregister(int method) {
         handlers.remove(method);
     }
 
-    /** As {@link #call(String, int, EncodedMessage, long, RpcCallback)}. */
+    /** Like {@link #call(String, int, EncodedMessage, long, RpcCallback)}, with a byte array as the payload. */
     public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         call(peer, method, EncodedMessage.of(payload), timeoutNanos, callback);
     }
 
     /**
-     * Calls a node by name. The payload is copied before this returns.
+     * Sends a request to the node with the given name. The payload is copied before this method returns.
      *
-     * @param timeoutNanos from now; the call ends at most some 10 ms later
+     * @param timeoutNanos the timeout, measured from this call; the RPC fails at most about 10 ms after the timeout
      */
     public void call(String peer, int method, EncodedMessage payload, long timeoutNanos, RpcCallback callback) {
         call(channel.linkTo(peer), method, payload, timeoutNanos, callback);
     }
 
-    /** As {@link #call(PeerAddress, int, EncodedMessage, long, RpcCallback)}. */
+    /** Like {@link #call(PeerAddress, int, EncodedMessage, long, RpcCallback)}, with a byte array as the payload. */
     public void call(PeerAddress address, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         call(address, method, EncodedMessage.of(payload), timeoutNanos, callback);
     }
 
     /**
-     * Calls whoever listens at an address, before names are known. Ends with {@link RpcFailure#NOT_SENT} as long as its
-     * host name has not been resolved.
+     * Sends a request to the node at an address, for use before node names are known. The RPC fails with
+     * {@link RpcFailure#NOT_SENT} if the host name has not been resolved yet.
      */
     public void call(PeerAddress address, int method, EncodedMessage payload, long timeoutNanos, RpcCallback callback) {
         call(channel.linkTo(address), method, payload, timeoutNanos, callback);
@@ -100,16 +100,16 @@ public final class NodeRpc {
         channel.monitor().watch(deadline);
         channel.send(link);
         if (channel.isClosed()) {
-            link.failAll(); // the close may have passed before the call was added
+            link.failAll(); // The channel may have failed its pending RPCs before this one was added.
         }
     }
 
-    /** The number of calls that wait for an answer. */
+    /** Returns the number of RPCs that are waiting for a reply. */
     public int pendingCalls() {
         return channel.pendingCalls();
     }
 
-    // Reader threads.
+    // The following methods are called by the threads that read frames.
 
     void request(Link link, String from, long id, int method, ByteBuffer payload) {
         Answer answer = new Answer(link, id, link.incarnation);
@@ -133,7 +133,7 @@ public final class NodeRpc {
     void response(Link link, long id, byte status, ByteBuffer payload) {
         PendingCalls.Call call = link.pending.remove(id);
         if (call == null) {
-            return; // too late
+            return; // The RPC has already failed, for example by timing out.
         }
         if (status != Frames.STATUS_OK) {
             channel.finish(
@@ -179,7 +179,7 @@ public final class NodeRpc {
             }
             if (m.size() > channel.config().maxMessageBytes()) {
                 log.warn(
-                        "{}: an answer to {} has {} bytes, more than the channel takes",
+                        "{}: a reply to {} has {} bytes, which exceeds the message size limit; the request fails",
                         channel.nodeName(),
                         link,
                         m.size());
@@ -189,8 +189,8 @@ public final class NodeRpc {
                 return;
             } else if (!link.outbox.addResponse(id, incarnation, status, m)) {
                 channel.counters().messagesDropped.increment();
-                // There is no room for it among what waits to be sent, but for this most often: then nobody waits in
-                // vain.
+                // The reply does not fit into the outbox. A short failure reply usually fits, and saves the caller from
+                // waiting for its timeout.
                 link.outbox.addResponse(id, incarnation, Frames.STATUS_FAILED, NOTHING);
             }
             channel.send(link);

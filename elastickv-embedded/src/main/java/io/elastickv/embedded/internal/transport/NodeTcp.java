@@ -24,50 +24,53 @@ import org.jgroups.util.Util;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' TCP transport, with five changes (docs/adr/0010).
+ * JGroups' TCP transport, which provides the bulk connections, with five changes (docs/adr/0010):
  *
- * <p>Connecting: each connection begins with our own handshake, see {@link Handshakes}.
- *
- * <p>Accepting: whoever connects and does not say who it is holds up nobody else, see {@link Doorkeeper}.
- *
- * <p>Greeting: who asks for a {@link Wire} gets one at the same port.
- *
- * <p>Receiving: a message that begins with our magic number is one of our frames and goes from the reader thread of its
- * connection straight to the listener; JGroups never sees it.
- *
- * <p>Sending: no thread of JGroups writes to a socket. Its messages go through the outbox of their peer as ours do, so
- * a peer that stopped reading holds up its own sender thread and nobody else. (Stock TCP sends a multicast to one
- * member after the other on the calling thread: one stopped member delays everyone's heartbeats.)
+ * <ul>
+ *   <li>Each connection starts with Elastickv's own handshake; see {@link Handshakes}.
+ *   <li>A client that connects but does not identify itself does not block other connections; see {@link Acceptor}.
+ *   <li>A peer can open a fast connection ({@link Wire}) on the same port.
+ *   <li>A received message that starts with {@link Frames#MAGIC} is a frame. The connection's reader thread passes it
+ *       directly to the listener, bypassing JGroups' protocol stack.
+ *   <li>No JGroups thread writes to a socket. JGroups' messages go through the peer's outbox like frames, so a peer
+ *       that has stopped reading blocks only its own sender thread. The standard transport sends a multicast to each
+ *       member in turn on the calling thread, so one stopped member delays the heartbeats to all members.
+ * </ul>
  */
 final class NodeTcp extends TCP {
-    /** A JGroups message is fragmented at 60 KB; what claims to be far larger is none. */
+    /**
+     * The size limit for received messages. JGroups fragments its messages at 60 KB, so a much larger size is invalid.
+     */
     private static final int MAX_JGROUPS_MESSAGE_BYTES = 8 << 20;
 
     private final Listener listening;
     private final Handshakes handshakes;
 
-    /** By peer: held while it is decided which of two connections stays, but not while one is being opened. */
+    /**
+     * One lock per peer. It is held while deciding which of two connections to keep, but not while a connection is
+     * opened.
+     */
     private final Map<Address, Object> locks = new ConcurrentHashMap<>();
 
     private final ThreadLocal<byte[]> readBuffers = ThreadLocal.withInitial(() -> new byte[16 << 10]);
 
-    /** The other side of this protocol. */
+    /** Receives the traffic and the events of this transport. */
     interface Listener {
-        /** A frame of ours, valid during the call. Must not throw. */
+        /** Handles a received frame. The bytes are valid only during this call. Must not throw. */
         void frame(IpAddress from, byte[] bytes, int length);
 
-        /** JGroups wants this sent. Must not block. */
+        /** Queues a message that JGroups wants to send. Must not block. */
         void sendJGroups(IpAddress to, byte[] data, int offset, int length);
 
-        /** A message of JGroups came from there. */
+        /** Called when a JGroups message has arrived from the given address. */
         void heard(IpAddress from);
 
-        /** Whether the link filter lets a received message pass. */
+        /** Returns whether the link filter allows a message received from the given address. */
         boolean accepts(IpAddress from);
 
         void connectionClosed(IpAddress peer, Connection connection);
 
-        /** Whoever connected wants a {@link Wire}, of which the greeting has been read. */
+        /** Takes over a socket whose peer has requested a fast connection. The greeting has already been read. */
         void greeted(PeerSocket socket) throws IOException;
     }
 
@@ -86,13 +89,13 @@ final class NodeTcp extends TCP {
         return "TCP";
     }
 
-    /** Lets each connection say who it is on a thread of its own. To be called before the start. */
+    /** Makes each incoming connection run its handshake on a separate thread. Must be called before the start. */
     void acceptWith(TransportThreads threads) {
-        setSocketFactory(Doorkeeper.factory(this::introduce, threads));
+        setSocketFactory(Acceptor.factory(this::acceptConnection, threads));
     }
 
-    /** Takes a connection as soon as its peer has said who it is, or closes it. */
-    private void introduce(Socket socket) {
+    /** Runs the handshake of an incoming connection, and then registers the connection or closes it. */
+    private void acceptConnection(Socket socket) {
         TcpServer server = srv;
         try {
             PeerSocket accepted = handshakes.accept(socket);
@@ -107,7 +110,7 @@ final class NodeTcp extends TCP {
                 server.handleIncomingConnection(peer, connection);
             }
             if (!server.running()) {
-                // Taken after the stop had closed all connections.
+                // The connection was registered after the transport had stopped and closed all connections.
                 closeAbruptly(connection);
                 server.removeConnectionIfPresent(peer, connection);
             }
@@ -121,9 +124,9 @@ final class NodeTcp extends TCP {
         return locks.computeIfAbsent(peer, any -> new Object());
     }
 
-    // Sender threads.
+    // The following methods are called by the sender threads.
 
-    /** Returns the connection to a peer; blocks while one is being established. */
+    /** Returns the bulk connection to a peer, and blocks to establish one if necessary. */
     Connection connect(IpAddress to) throws Exception {
         if (srv == null || !srv.running()) {
             throw new IOException("the transport is not running");
@@ -131,7 +134,7 @@ final class NodeTcp extends TCP {
         Connection existing = existing(to);
         Connection connection = existing != null ? existing : open(to);
         if (!srv.running()) {
-            // Made after the stop had closed all connections: nobody else would close it.
+            // The transport stopped and closed all connections before this one was registered, so close it here.
             drop(to, connection);
             throw new IOException("the transport is not running");
         }
@@ -168,12 +171,12 @@ final class NodeTcp extends TCP {
         }
     }
 
-    /** A new connection that JGroups knows nothing of; blocks. */
+    /** Opens a socket and runs the handshake, without registering the connection with JGroups. Blocks. */
     PeerSocket handshake(IpAddress to) throws IOException {
         return handshakes.connect(new InetSocketAddress(to.getIpAddress(), to.getPort()));
     }
 
-    /** No more connections with this peer are expected. */
+    /** Releases the state kept for a peer with which no more connections are expected. */
     void forget(IpAddress peer) {
         locks.remove(peer);
     }
@@ -182,7 +185,7 @@ final class NodeTcp extends TCP {
         return srv != null && address.equals(srv.localAddress());
     }
 
-    /** Writes a frame or a JGroups message; blocks while the peer does not read. */
+    /** Writes a frame or a JGroups message. Blocks while the peer is not reading. */
     void transmit(IpAddress to, Connection connection, byte[] data, int length) throws Exception {
         try {
             connection.send(data, 0, length);
@@ -192,7 +195,7 @@ final class NodeTcp extends TCP {
         }
     }
 
-    /** Delivers a frame to this node itself. */
+    /** Delivers a frame to the local node. */
     void loopback(byte[] data, int length) {
         listening.frame((IpAddress) srv.localAddress(), data, length);
     }
@@ -202,7 +205,7 @@ final class NodeTcp extends TCP {
         srv.removeConnectionIfPresent(peer, connection);
     }
 
-    /** Closes the connection to a peer without a word: also frees a thread that is blocked writing to it. */
+    /** Closes the bulk connection to a peer abruptly. This also releases a thread that is blocked writing to it. */
     void dropConnection(IpAddress peer) {
         if (srv != null) {
             srv.forAllConnections((address, connection) -> {
@@ -217,11 +220,11 @@ final class NodeTcp extends TCP {
         try {
             connection.close(false);
         } catch (IOException e) {
-            // It is closed one way or the other.
+            // The connection is closed despite the exception.
         }
     }
 
-    // JGroups' side.
+    // The following methods are called by JGroups.
 
     @Override
     public void send(Address dest, byte[] data, int offset, int length) throws Exception {
@@ -231,8 +234,8 @@ final class NodeTcp extends TCP {
     }
 
     /**
-     * Keeps all connections. The stock method closes those to members that are not in the view, although traffic of
-     * ours does not depend on views; and it closes them with a last word, which blocks the thread that installs the
+     * Keeps all connections open. The standard method closes the connections to members outside the view, but frames do
+     * not depend on views. It also sends a final message on each connection, which blocks the thread that installs the
      * view if the peer has stopped reading.
      */
     @Override
@@ -240,7 +243,8 @@ final class NodeTcp extends TCP {
 
     @Override
     protected void handleDisconnect() {
-        // The stock close writes a last word and would block on a peer that does not read. Goodbyes are said already.
+        // The standard close sends a final message and would block on a peer that is not reading. The peers have
+        // already been sent GOODBYE.
         if (srv != null) {
             srv.forAllConnections((address, connection) -> closeAbruptly(connection));
         }
@@ -250,12 +254,16 @@ final class NodeTcp extends TCP {
     @Override
     public void start() throws Exception {
         super.start();
-        // It would say a last word on a connection that the peer has closed, and log the failure as an error.
+        // This listener would send a final message on a connection that the peer has closed, and log the failure as an
+        // error.
         srv.removeConnectionListener(srv);
         srv.log(quiet(log));
     }
 
-    /** A connection that ends is an everyday event: who became unreachable is told by the failure detector. */
+    /**
+     * Returns a log that lowers errors and warnings to DEBUG. Closed connections are routine, and the failure detector
+     * reports unreachable peers.
+     */
     private static Log quiet(Log log) {
         return (Log) Proxy.newProxyInstance(
                 Log.class.getClassLoader(), new Class<?>[] {Log.class}, (proxy, method, args) -> {

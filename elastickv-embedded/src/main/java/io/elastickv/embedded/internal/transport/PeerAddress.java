@@ -7,16 +7,17 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
- * Where a node listens, as other nodes reach it. Equal if written in the same way, see {@link #isSameAs}.
+ * The address at which other nodes reach a node. {@link #equals} compares the exact spelling; see {@link #isSameAs} for
+ * a more tolerant comparison.
  *
  * @param host a host name or an IP address, without brackets
- * @param port 1 to 65535, or 0 for "any free port" (allowed only for the own address of a storage-less member)
+ * @param port 1 to 65535, or 0 for any free port, which is allowed only for a storage-less member's own address
  */
 public record PeerAddress(String host, int port) {
 
     private static final Pattern IPV6 = Pattern.compile("[0-9A-Fa-f]*:[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%.+)?");
 
-    /** Checks both parts. */
+    /** Validates the host and the port. */
     public PeerAddress {
         Objects.requireNonNull(host, "host");
         if (host.isBlank()) {
@@ -28,9 +29,9 @@ public record PeerAddress(String host, int port) {
     }
 
     /**
-     * Reads {@code host:port} or {@code [ipv6]:port}.
+     * Parses {@code host:port} or {@code [ipv6]:port}.
      *
-     * @throws IllegalArgumentException naming the text and what is wrong with it
+     * @throws IllegalArgumentException if the text is malformed; the message quotes the text and describes the problem
      */
     public static PeerAddress parse(String text) {
         Objects.requireNonNull(text, "text");
@@ -66,32 +67,33 @@ public record PeerAddress(String host, int port) {
         return new PeerAddress(host, port);
     }
 
-    /** A host as somebody writes it, without white space around it and without the brackets of an IPv6 address. */
+    /** Returns the host without surrounding white space and without the brackets of an IPv6 address. */
     public static String hostOf(String written) {
         String host = written.trim();
         return host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
     }
 
-    /** Whether {@code host} is an IPv6 address, without brackets. */
+    /** Returns whether {@code host} is an IPv6 address without brackets. */
     public static boolean isIpv6(String host) {
         return IPV6.matcher(host).matches();
     }
 
     /**
-     * Whether both mean one place, as far as that can be said without a name service: the case of host names does not
-     * count, nor how an IPv6 address is shortened, and {@code localhost} is 127.0.0.1.
+     * Returns whether both addresses are the same, as far as that can be determined without a name lookup. The
+     * comparison ignores the case of host names and the abbreviation of IPv6 addresses, and treats {@code localhost} as
+     * 127.0.0.1.
      */
     public boolean isSameAs(PeerAddress other) {
         return canonical().equals(other.canonical());
     }
 
-    /** Whether only this machine reaches it, as far as that can be said without a name service. */
+    /** Returns whether this is a loopback address, as far as that can be determined without a name lookup. */
     public boolean isLoopback() {
         String plain = canonical().host;
         return plain.startsWith("127.") || plain.equals("0:0:0:0:0:0:0:1");
     }
 
-    /** This place in the one way of writing that {@link #isSameAs} compares. */
+    /** Returns this address in the canonical spelling that {@link #isSameAs} compares. */
     public PeerAddress canonical() {
         String lower = host.toLowerCase(Locale.ROOT);
         return new PeerAddress(lower.equals("localhost") ? "127.0.0.1" : isIpv6(lower) ? shortest(lower) : lower, port);
@@ -99,7 +101,7 @@ public record PeerAddress(String host, int port) {
 
     private static String shortest(String ipv6) {
         try {
-            return InetAddress.getByName(ipv6).getHostAddress(); // asks nobody, as it is an address
+            return InetAddress.getByName(ipv6).getHostAddress(); // An address literal causes no name lookup.
         } catch (UnknownHostException e) {
             return ipv6;
         }

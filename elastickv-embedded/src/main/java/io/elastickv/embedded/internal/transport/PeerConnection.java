@@ -12,11 +12,12 @@ import org.jgroups.blocks.cs.TcpServer;
 import org.jgroups.stack.IpAddress;
 import org.jspecify.annotations.Nullable;
 
-/** A connection of JGroups over a socket whose handshake is done. */
+/** A bulk connection: a JGroups connection over a socket that has completed the handshake. */
 final class PeerConnection extends TcpConnection {
     /**
-     * What is said whatever JGroups is built in, and never checked. Stock JGroups closes connections of another minor
-     * version; here such a peer only stays out of the view, which frames do not need.
+     * The JGroups version that is announced to peers, regardless of the bundled version. The peer's version is never
+     * checked. Standard JGroups closes a connection from another minor version. With this class, such a peer only stays
+     * out of the view, which frames do not need.
      */
     private static final short STATED_VERSION = Version.encode(5, 5, 7);
 
@@ -27,7 +28,7 @@ final class PeerConnection extends TcpConnection {
         use_lock_to_send = server.useLockToSend();
     }
 
-    /** Tells the peer where this node listens. */
+    /** Creates an outgoing connection, and sends this node's listening address to the peer. */
     static PeerConnection outgoing(PeerSocket socket, TcpServer server, IpAddress peer) throws Exception {
         PeerConnection connection = new PeerConnection(socket, server);
         connection.peer_addr = peer;
@@ -40,10 +41,13 @@ final class PeerConnection extends TcpConnection {
         return connection;
     }
 
-    /** Reads where the peer listens; {@code first} is what was read of that already. */
+    /**
+     * Creates an incoming connection, and reads the peer's listening address. {@code first} holds the bytes that were
+     * already read after the handshake.
+     */
     static PeerConnection incoming(PeerSocket socket, TcpServer server, byte[] first) throws Exception {
         if (!Arrays.equals(first, cookie)) {
-            throw new IOException("nothing that is known follows the handshake");
+            throw new IOException("the peer sent an unknown greeting after the handshake");
         }
         PeerConnection connection = new PeerConnection(socket, server);
         connection.in.skipNBytes(2 * Short.BYTES);
@@ -52,7 +56,10 @@ final class PeerConnection extends TcpConnection {
         return connection;
     }
 
-    /** Where the peer listens; with TLS that has to be what its certificate was checked for. */
+    /**
+     * Reads the peer's listening address. With TLS, it must be the address that the peer's certificate was verified
+     * for.
+     */
     static IpAddress readAddress(PeerSocket socket, DataInputStream in) throws IOException {
         IpAddress peer = new IpAddress();
         peer.readFrom(in);
@@ -62,7 +69,7 @@ final class PeerConnection extends TcpConnection {
         return peer;
     }
 
-    /** The superclass asks in its constructor, before the streams are the right ones. */
+    /** Returns null. The superclass calls this method from its constructor, before the streams have been replaced. */
     @Override
     protected @Nullable Address readPeerAddress(Socket socket) {
         return null;

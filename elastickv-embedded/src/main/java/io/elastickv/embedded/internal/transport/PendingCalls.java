@@ -6,12 +6,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls to one peer that wait for an answer. Thread-safe.
+ * The RPCs to one peer that are waiting for a reply. Thread-safe.
  *
- * <p>An id grows from call to call and is never used twice; a new id skips those whose slot is taken, so a lookup is
- * one array access. Deadlines are not kept in order: {@link #earliestDeadlineNanos} is a lower bound, and only when it
- * is reached are the calls walked through. Calls with similar timeouts thus cost one walk per timeout, and nothing
- * each.
+ * <p>Ids increase and are never reused. An id whose array slot is occupied is skipped, so a lookup takes one array
+ * access. Deadlines are not sorted. Instead, {@link #earliestDeadlineNanos} is a lower bound, and the array is scanned
+ * only when that bound is reached. If RPCs have similar timeouts, this costs one scan per timeout period and no timer
+ * work per RPC.
  */
 final class PendingCalls {
     private Call[] slots = new Call[64];
@@ -19,16 +19,16 @@ final class PendingCalls {
     private long nextId = 1;
     private long earliest = Long.MAX_VALUE;
 
-    /** One call. */
+    /** One pending RPC. */
     static final class Call {
-        /** Of {@link #frame}: not yet in a frame, or in chunks of which the last is not sent. */
+        /** The value of {@link #frame} while the request is not in a frame yet, or its last chunk has not been sent. */
         static final long NOT_IN_A_FRAME = Long.MAX_VALUE;
 
         final RpcCallback callback;
         final long deadlineNanos;
         long id;
 
-        /** The number of the outgoing frame that carries it. Written under the outbox's lock. */
+        /** The number of the outgoing frame that carries the request. Written under the outbox's lock. */
         volatile long frame = NOT_IN_A_FRAME;
 
         Call(RpcCallback callback, long deadlineNanos) {
@@ -56,7 +56,7 @@ final class PendingCalls {
         slots = new Call[old.length * 2];
         for (Call call : old) {
             if (call != null) {
-                // Ids that differ in the smaller mask differ in the larger one.
+                // Ids that have different slots in the smaller array also have different slots in the larger array.
                 slots[(int) call.id & (slots.length - 1)] = call;
             }
         }
@@ -93,7 +93,7 @@ final class PendingCalls {
         return removed;
     }
 
-    /** Removes the calls whose deadline is not after now. */
+    /** Removes and returns the RPCs whose deadline is at or before {@code nowNanos}. */
     List<Call> expire(long nowNanos) {
         synchronized (this) {
             if (earliest > nowNanos) {
@@ -103,7 +103,10 @@ final class PendingCalls {
         }
     }
 
-    /** No call's deadline is before this; {@link Long#MAX_VALUE} if there is none. */
+    /**
+     * Returns a lower bound for the deadlines of all pending RPCs, which may be {@link Long#MAX_VALUE} if there are
+     * none.
+     */
     synchronized long earliestDeadlineNanos() {
         return earliest;
     }

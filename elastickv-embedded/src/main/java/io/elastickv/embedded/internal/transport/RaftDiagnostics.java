@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Shows the replicas of a node in JMX and, on request, to JGroups' probe. Thread-safe. */
+/** Exposes the replicas of a node through JMX and, if enabled, to JGroups' probe tool. Thread-safe. */
 public final class RaftDiagnostics implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftDiagnostics.class);
@@ -43,9 +43,9 @@ public final class RaftDiagnostics implements AutoCloseable {
     }
 
     /**
-     * Shows a replica until the result is closed.
+     * Exposes a replica until the returned object is closed.
      *
-     * @param status called by any thread; must not block
+     * @param status returns the replica's status; may be called on any thread and must not block
      */
     public synchronized AutoCloseable show(String group, Supplier<RaftStatus> status) {
         RaftMBean bean = new RaftMBean(() -> {
@@ -54,7 +54,7 @@ public final class RaftDiagnostics implements AutoCloseable {
         });
         try {
             if (!closed) {
-                // With the address, as one JVM may have nodes of the same name in several clusters.
+                // Include the address, because one JVM may run nodes with the same name in different clusters.
                 String address = ObjectName.quote(channel.localAddress().toString());
                 ObjectName name = new ObjectName(
                         "io.elastickv:protocol=RAFT,node=" + node + ",address=" + address + ",group=" + group);
@@ -62,7 +62,7 @@ public final class RaftDiagnostics implements AutoCloseable {
                 groups.put(group, new Shown(name, bean));
             }
         } catch (JMException | SecurityException e) {
-            LOG.warn("node {}: {} is not shown in JMX", node, group, e);
+            LOG.warn("node {}: {} could not be registered in JMX; the replica runs without its MBean", node, group, e);
         }
         return () -> hide(group);
     }
@@ -74,7 +74,7 @@ public final class RaftDiagnostics implements AutoCloseable {
                 ManagementFactory.getPlatformMBeanServer().unregisterMBean(shown.name);
             }
         } catch (JMException e) {
-            LOG.debug("node {}: {} was taken out of JMX by somebody else", node, group, e);
+            LOG.debug("node {}: the MBean of {} was already unregistered", node, group, e);
         }
     }
 
@@ -89,15 +89,15 @@ public final class RaftDiagnostics implements AutoCloseable {
     }
 
     /**
-     * Answers probe on a TCP port of the loopback interface. The channel's own handler stays off: it uses multicast,
-     * and lets anybody call any method of any protocol.
+     * Starts answering probe requests on a TCP port of the loopback interface. The JGroups channel's own handler stays
+     * disabled, because it uses multicast and lets any client call any method of any protocol.
      *
      * @throws IllegalStateException if the port cannot be used
      */
     public synchronized void answerProbe(int port) {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         DiagnosticsHandler handler = new DiagnosticsHandler(
-                LogFactory.getLog(DiagnosticsHandler.class), new ImpatientSockets(), new TransportThreads(node));
+                LogFactory.getLog(DiagnosticsHandler.class), new SocketsWithTimeout(), new TransportThreads(node));
         handler.enableUdp(false)
                 .enableTcp(true)
                 .setBindAddress(loopback)
@@ -112,8 +112,11 @@ public final class RaftDiagnostics implements AutoCloseable {
         }
     }
 
-    /** One thread serves all requests, and would wait for a silent client for ever. */
-    private static final class ImpatientSockets extends DefaultSocketFactory {
+    /**
+     * Sets a read timeout on accepted sockets. A single thread serves all requests, and would otherwise wait forever
+     * for a silent client.
+     */
+    private static final class SocketsWithTimeout extends DefaultSocketFactory {
         @Override
         public ServerSocket createServerSocket(String service) throws IOException {
             return new ServerSocket() {
@@ -139,7 +142,7 @@ public final class RaftDiagnostics implements AutoCloseable {
             Map<String, String> answer = new TreeMap<>();
             for (String request : requests) {
                 if (request.equals("member-addrs")) {
-                    // Probe asks this first, and then sends the request to each address.
+                    // The probe tool sends this request first, and then sends the actual request to each address.
                     answer.put(request, address);
                 } else if (request.equals(REQUEST) || request.startsWith(REQUEST + ".")) {
                     String[] names = attributes(request);
@@ -152,7 +155,7 @@ public final class RaftDiagnostics implements AutoCloseable {
             return answer;
         }
 
-        /** As in JGroups, the beginning of a name will do. */
+        /** Returns the requested attribute names. As in JGroups, a prefix of a name is enough. */
         private String[] attributes(String request) {
             List<String> wanted = List.of(request.substring(Math.min(request.length(), REQUEST.length() + 1))
                     .split(","));

@@ -13,8 +13,8 @@ import javax.management.ReflectionException;
 import org.jgroups.jmx.ResourceDMBean;
 
 /**
- * The attributes of a {@link ShardRaft} that have a meaning here. Read-only: the stock protocol's settings and
- * operations would have no effect. Thread-safe.
+ * Exposes the attributes of a {@link ShardRaft} that are meaningful in Elastickv. The MBean is read-only, because the
+ * settings and operations of jgroups-raft's protocol would have no effect. Thread-safe.
  */
 final class RaftMBean implements DynamicMBean {
 
@@ -53,7 +53,7 @@ final class RaftMBean implements DynamicMBean {
         AttributeList found = new AttributeList();
         for (String name : names) {
             if (NAMES.contains(name)) {
-                // A remote console has no classes of JGroups.
+                // Convert objects to strings, because a remote console does not have the JGroups classes.
                 Object value = raft.getAttribute(name);
                 found.add(new Attribute(name, value == null || value instanceof Number ? value : value.toString()));
             }
@@ -64,7 +64,7 @@ final class RaftMBean implements DynamicMBean {
     @Override
     public Object getAttribute(String name) throws AttributeNotFoundException {
         if (!NAMES.contains(name)) {
-            throw new AttributeNotFoundException(name + ": there are " + NAMES);
+            throw new AttributeNotFoundException(name + ": unknown attribute; the attributes are " + NAMES);
         }
         return getAttributes(new String[] {name}).asList().get(0).getValue();
     }
@@ -81,6 +81,8 @@ final class RaftMBean implements DynamicMBean {
 
     @Override
     public Object invoke(String operation, Object[] arguments, String[] signature) throws ReflectionException {
-        throw new ReflectionException(new NoSuchMethodException(operation), "a cluster is changed by ClusterAdmin");
+        throw new ReflectionException(
+                new NoSuchMethodException(operation),
+                "this MBean is read-only; use ClusterAdmin to change the cluster");
     }
 }

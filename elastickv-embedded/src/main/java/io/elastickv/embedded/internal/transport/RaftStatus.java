@@ -4,9 +4,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What operators are shown of a replica.
+ * The status of a replica as it is shown to operators.
  *
- * @param leader the node that leads its group; null if none is known
+ * @param leader the node that leads the group, or null if no leader is known
  * @param members the nodes of the voters
  */
 public record RaftStatus(

@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.transport;
 
-/** Answers one call, once, from any thread. Further answers are ignored. Never blocks. */
+/** Sends the reply to one RPC. May be used from any thread and never blocks. Only the first reply is sent. */
 public interface Responder {
-    /** Answers with the parts, one after the other. They are copied before this returns. */
+    /** Replies with the concatenation of the parts. The parts are copied before this method returns. */
     void reply(byte[]... parts);
 
-    /** Answers without first gathering the bytes in an array. */
+    /** Replies with a message that writes itself into the frame, which avoids an intermediate array. */
     void reply(EncodedMessage answer);
 }

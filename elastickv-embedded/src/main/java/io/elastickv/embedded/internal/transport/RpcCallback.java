@@ -3,17 +3,18 @@ package io.elastickv.embedded.internal.transport;
 import java.nio.ByteBuffer;
 
 /**
- * Receives the end of one call: exactly one of the two methods is called, exactly once, on a transport thread, an event
- * loop or the transport's timer thread, never within the call itself unless the channel is closed. Must not block.
+ * Receives the outcome of one RPC. Exactly one of the two methods is called, exactly once, on a transport thread, an
+ * event loop or the monitor thread. The callback is not invoked from within the method that sends the request, unless
+ * the channel is closed. The methods must not block.
  */
 public interface RpcCallback {
     /**
-     * The answer.
+     * Called when the reply has arrived.
      *
-     * @param answer read-only, position 0; valid only during the call
+     * @param answer a read-only buffer at position 0, which is valid only during this call
      */
     void success(ByteBuffer answer);
 
-    /** No answer came. */
+    /** Called when the RPC has failed without a reply. */
     void failure(RpcFailure failure);
 }

@@ -20,14 +20,14 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The seeds, and the nodes whose addresses are known from elsewhere: resolves their names and connects to them. A name
- * may not be known yet, or may be another machine's tomorrow, as where containers are started anew; so names are
- * resolved again and again. After the start that is done on a thread of its own: a name service may take seconds, and
- * who waits for it ends no calls and hears no news meanwhile.
+ * Resolves the host names of the seeds and of other nodes with known addresses, and connects to those nodes. Names are
+ * resolved periodically, because a name may not exist yet or may later point to another machine, for example after a
+ * container restarts. After startup, a dedicated thread does the lookups. A lookup may take seconds, during which a
+ * shared thread could neither time out RPCs nor process events.
  */
 final class SeedLinks {
 
-    /** Finds out the IP addresses of a host; may block. */
+    /** Looks up the IP addresses of a host. May block. */
     interface Resolver {
         List<InetAddress> resolve(String host) throws UnknownHostException;
     }
@@ -36,10 +36,10 @@ final class SeedLinks {
     static final long RESOLVE_INTERVAL_NANOS = 2_000_000_000L;
 
     /**
-     * What is at an address.
+     * The node and the IP address that belong to a configured address.
      *
-     * @param node null for a seed
-     * @param ip null as long as the host name is not known
+     * @param node the name of the node, or null for a seed
+     * @param ip the resolved address, or null until the host name is resolved
      */
     private record Place(@Nullable String node, @Nullable IpAddress ip) {}
 
@@ -60,7 +60,7 @@ final class SeedLinks {
         this.resolveIntervalNanos = resolveIntervalNanos;
     }
 
-    /** What can be resolved now. */
+    /** Registers the seeds, and returns the addresses of the seeds that can currently be resolved. */
     List<PhysicalAddress> resolve(List<PeerAddress> addresses) {
         Set<PhysicalAddress> found = new LinkedHashSet<>();
         for (PeerAddress address : addresses) {
@@ -68,7 +68,7 @@ final class SeedLinks {
             places.put(address, new Place(null, ip));
             if (ip == null) {
                 log.warn(
-                        "{}: the seed {} has a host name that is not known now: tried again every {} s",
+                        "{}: the host name of the seed {} cannot be resolved; the lookup is retried every {} s",
                         context.nodeName(),
                         address,
                         resolveIntervalNanos / 1_000_000_000L);
@@ -79,7 +79,7 @@ final class SeedLinks {
         return new ArrayList<>(found);
     }
 
-    /** Connects to the seeds, and from now on to wherever their names lead. */
+    /** Connects to the resolved seeds, and starts following changes of their IP addresses. */
     synchronized void connect(JChannel toDiscover, List<PhysicalAddress> found) {
         channel = toDiscover;
         for (PhysicalAddress seed : found) {
@@ -88,7 +88,10 @@ final class SeedLinks {
         watch();
     }
 
-    /** The node is at this address, from now on; where that is may change. Connected to once its name is resolved. */
+    /**
+     * Sets the address of a node, whose host name may resolve to different IP addresses over time. Connects to the node
+     * once the name is resolved.
+     */
     void learn(String node, PeerAddress address) {
         IpAddress ip = known(address);
         List<Place> former = places.values().stream()
@@ -104,8 +107,8 @@ final class SeedLinks {
     }
 
     /**
-     * The IP address, as far as it is known; does not block. A host name that is not known is looked for from now on,
-     * and connected to as a seed is.
+     * Returns the IP address if it is already known, without blocking. Otherwise returns null, and starts resolving the
+     * host name in the background and connecting to it like a seed.
      */
     @Nullable
     IpAddress find(PeerAddress address) {
@@ -163,9 +166,9 @@ final class SeedLinks {
     }
 
     private void resolveAgain() {
-        long roundNanos = context.nanos();
+        long lastPassNanos = context.nanos();
         while (!stopped) {
-            long restNanos = roundNanos + resolveIntervalNanos - context.nanos();
+            long restNanos = lastPassNanos + resolveIntervalNanos - context.nanos();
             if (!asked && restNanos > 0) {
                 LockSupport.parkNanos(this, restNanos);
                 continue;
@@ -179,7 +182,7 @@ final class SeedLinks {
                 }
             }
             if (all) {
-                roundNanos = context.nanos();
+                lastPassNanos = context.nanos();
             }
         }
     }
@@ -190,15 +193,15 @@ final class SeedLinks {
             IpAddress ip = ipOf(address);
             now = new Place(before.node, ip);
             if (ip != null && !ip.equals(before.ip) && places.replace(address, before, now)) {
-                // The name of a service may lead to another of its nodes each time, and a node that was just learnt
-                // of is no news either.
+                // Log routine changes at DEBUG: a service name may resolve to a different node each time, and the first
+                // resolution of a newly learned node is expected.
                 log.atLevel((before.node == null) == (before.ip == null) ? Level.INFO : Level.DEBUG)
-                        .log("{}: {} is {} now", context.nodeName(), address, ip);
+                        .log("{}: {} now resolves to {}", context.nodeName(), address, ip);
                 follow(before, ip);
             }
         } catch (RuntimeException | Error e) {
             places.replace(address, now, before);
-            log.warn("{}: can't look for {} now, tried again later", context.nodeName(), address, e);
+            log.warn("{}: resolving or contacting {} failed and is retried later", context.nodeName(), address, e);
         }
     }
 
@@ -212,7 +215,7 @@ final class SeedLinks {
         release(before.ip);
     }
 
-    /** Nobody is looked for at this address any more, unless another name leads there. */
+    /** Stops contacting an IP address, unless another registered address still resolves to it. */
     void release(@Nullable IpAddress left) {
         if (left != null && places.values().stream().noneMatch(place -> left.equals(place.ip))) {
             Link old = links.at(left);
@@ -225,7 +228,8 @@ final class SeedLinks {
     }
 
     /**
-     * Lets JGroups look for members there too; without that its views would not merge with those of a node that joined.
+     * Adds an address to JGroups' discovery. Otherwise this node's view would not merge with the view of a node that
+     * has joined later.
      */
     void addToDiscovery(IpAddress seed) {
         changeDiscovery(seeds -> !seeds.contains(seed) && seeds.add(seed));
@@ -239,7 +243,8 @@ final class SeedLinks {
         TCPPING discovery = main.getProtocolStack().findProtocol(TCPPING.class);
         List<PhysicalAddress> seeds = new ArrayList<>(discovery.getInitialHosts());
         if (change.test(seeds)) {
-            discovery.setInitialHosts2(seeds); // it is replaced, not changed: others are reading it
+            // Replace the list instead of modifying it, because other threads read it.
+            discovery.setInitialHosts2(seeds);
         }
     }
 
@@ -248,11 +253,15 @@ final class SeedLinks {
                 && !address.host().chars().allMatch(c -> c == '.' || Character.isDigit(c));
     }
 
-    /** Null if the host name is not known. May block for a host name, not for an IP address. */
+    /**
+     * Resolves an address, and returns null if the host name is unknown. May block for a host name, but not for an IP
+     * address.
+     */
     private @Nullable IpAddress ipOf(PeerAddress address) {
         try {
             List<InetAddress> all = resolver.resolve(address.host());
-            // A name with several addresses may give them in another order each time.
+            // Keep the previous IP address if possible, because a name with several addresses may return them in any
+            // order.
             Place before = places.get(address);
             return before != null && before.ip != null && all.contains(before.ip.getIpAddress())
                     ? before.ip

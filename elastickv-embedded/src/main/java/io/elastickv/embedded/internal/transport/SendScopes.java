@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.transport;
 import java.util.Arrays;
 
 /**
- * Defers the wake-ups of senders, so that a thread's batch of messages costs one wake-up per peer. All state is the
- * calling thread's own.
+ * Defers the wake-ups of senders, so that a batch of messages from one thread costs only one wake-up per peer. All
+ * state is thread-local.
  */
 final class SendScopes {
     private final ThreadLocal<Scope> scopes = ThreadLocal.withInitial(Scope::new);
@@ -34,12 +34,12 @@ final class SendScopes {
         }
     }
 
-    /** The link's sender is woken by this thread's next {@link #flush}. */
+    /** Wakes the link's sender on this thread's next {@link #flush}. */
     void later(Link link) {
         scopes.get().add(link);
     }
 
-    /** The link's sender is woken now, or by this thread's next {@link #flush} if it batches. */
+    /** Wakes the link's sender immediately, or on the next {@link #flush} if this thread is batching. */
     void send(Link link) {
         Scope scope = scopes.get();
         if (scope.batching) {
@@ -53,12 +53,15 @@ final class SendScopes {
         scopes.get().flush();
     }
 
-    /** From now on {@link #send} waits for {@link #flush} on this thread. */
+    /** Makes all later calls of {@link #send} on this thread wait for {@link #flush}. */
     void batch() {
         scopes.get().batching = true;
     }
 
-    /** Runs the body batching, and flushes, unless the thread batches anyway. */
+    /**
+     * Runs {@code body} with batching enabled and then flushes. If this thread is already batching, only runs
+     * {@code body}.
+     */
     void batched(Runnable body) {
         Scope scope = scopes.get();
         if (scope.batching) {

@@ -8,8 +8,9 @@ import org.jgroups.protocols.raft.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One moment of a replica as jgroups-raft's protocol, whose attributes JGroups reads for JMX and probe. It is in no
- * protocol stack and is never started, so the base class decides nothing (ADR 0011).
+ * Presents a replica's status at one point in time as jgroups-raft's protocol class, whose attributes JGroups reads for
+ * JMX and the probe tool. The object is not part of a protocol stack and is never started, so the base class takes no
+ * part in consensus (ADR 0011).
  */
 public final class ShardRaft extends RAFT {
 
@@ -22,7 +23,7 @@ public final class ShardRaft extends RAFT {
         raft_id = node;
     }
 
-    @SuppressWarnings("NullAway") // as in the base class
+    @SuppressWarnings("NullAway") // The method of the base class may return null too.
     @Override
     @ManagedAttribute
     public @Nullable Address leader() {

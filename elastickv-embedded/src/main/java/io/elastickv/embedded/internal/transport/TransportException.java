@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.transport;
 import java.net.BindException;
 import java.net.UnknownHostException;
 
-/** The network could not be started. The message names the address and says what to do. */
+/** Thrown when a node's network cannot be started. The message names the address and the remedy. */
 public final class TransportException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -11,7 +11,7 @@ public final class TransportException extends Exception {
         super(message, cause);
     }
 
-    /** Says in words what went wrong when a node was to listen on its address. */
+    /** Creates an exception that explains why the node could not listen on its address. */
     static TransportException ofStart(ChannelConfig config, Exception e) {
         if (e instanceof UnknownHostException) {
             return new TransportException(

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.transport;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counters of one channel since its start. Thread-safe. */
+/** The counters of one channel since it started. Thread-safe. */
 public final class TransportStats {
     final LongAdder framesSent = new LongAdder();
     final LongAdder framesReceived = new LongAdder();
@@ -10,11 +10,11 @@ public final class TransportStats {
     final LongAdder bytesReceived = new LongAdder();
     final LongAdder messagesDropped = new LongAdder();
     final LongAdder framesMalformed = new LongAdder();
-    final LongAdder framesOfStrangers = new LongAdder();
+    final LongAdder framesOfOtherClusters = new LongAdder();
     final LongAdder framesStale = new LongAdder();
     final LongAdder callbackFailures = new LongAdder();
 
-    /** A copy of the counters at one moment. */
+    /** A copy of the counters' current values. */
     public record Snapshot(
             long framesSent,
             long framesReceived,
@@ -22,7 +22,7 @@ public final class TransportStats {
             long bytesReceived,
             long messagesDropped,
             long framesMalformed,
-            long framesOfStrangers,
+            long framesOfOtherClusters,
             long framesStale,
             long callbackFailures) {}
 
@@ -34,7 +34,7 @@ public final class TransportStats {
                 bytesReceived.sum(),
                 messagesDropped.sum(),
                 framesMalformed.sum(),
-                framesOfStrangers.sum(),
+                framesOfOtherClusters.sum(),
                 framesStale.sum(),
                 callbackFailures.sum());
     }

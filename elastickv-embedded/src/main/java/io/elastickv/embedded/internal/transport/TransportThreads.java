@@ -2,7 +2,10 @@ package io.elastickv.embedded.internal.transport;
 
 import org.jgroups.util.DefaultThreadFactory;
 
-/** Makes the threads of a node's network, JGroups' own among them: daemons named elastickv-node-net-role-n. */
+/**
+ * Creates the network threads of a node, including those of JGroups. They are daemon threads named
+ * {@code elastickv-NODE-net-ROLE-NUMBER}.
+ */
 final class TransportThreads extends DefaultThreadFactory {
     private final String prefix;
 
@@ -31,6 +34,6 @@ final class TransportThreads extends DefaultThreadFactory {
 
     @Override
     public void renameThread(String base, Thread thread, String address, String cluster) {
-        // The name stays.
+        // Keep the name that the thread was created with.
     }
 }

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Follows JGroups' views: tells the listener by name who came and went, and the links who is a member. */
+/**
+ * Tracks the JGroups views. Reports the names of the nodes that joined or left to the listener, and marks the links
+ * whose peer is in the view.
+ */
 final class ViewTracker implements Receiver {
     private static final Logger log = LoggerFactory.getLogger(ViewTracker.class);
 
@@ -35,7 +38,7 @@ final class ViewTracker implements Receiver {
         return view;
     }
 
-    /** Whether every node that is reachable is in the view. */
+    /** Returns whether every reachable node is in the view. */
     boolean isComplete() {
         for (Map.Entry<String, Link> peer : links.names()) {
             if (peer.getValue().reachable && !view.contains(peer.getKey())) {
@@ -68,7 +71,8 @@ final class ViewTracker implements Receiver {
         linkMembers(newView);
         for (String name : left) {
             Link link = links.named(name);
-            // One that is left in the view may be another process of that name, or its next life.
+            // If the name is still in the view, the link may belong to a restarted node or to another process with that
+            // name, whose RPCs must not fail.
             if (link != null && !link.self && !members.contains(name)) {
                 link.failAll();
             }
@@ -110,7 +114,7 @@ final class ViewTracker implements Receiver {
         }
     }
 
-    /** The node name in an address. */
+    /** Returns the node name that is stored in a JGroups address. */
     static String nameOf(Address address) {
         if (address instanceof ExtendedUUID uuid) {
             byte[] name = uuid.get(RAFT.raft_id_key);

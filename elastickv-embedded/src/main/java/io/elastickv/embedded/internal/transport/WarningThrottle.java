@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
-/** Lets one warning of a kind pass in ten seconds. Thread-safe. */
+/** Limits one kind of warning to once every ten seconds. Thread-safe. */
 final class WarningThrottle {
     private static final long INTERVAL_NANOS = 10_000_000_000L;
 

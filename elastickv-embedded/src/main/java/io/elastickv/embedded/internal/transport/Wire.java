@@ -13,12 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection to a peer that an event loop reads and writes itself: a frame takes no thread but the one that made it
- * and the one that it is for. Never blocks: what the peer does not take yet waits in the outbox.
+ * The fast connection to a peer, which an event loop reads and writes directly. A frame therefore involves only the
+ * thread that produces it and the thread that consumes it. The connection never blocks: frames that the peer cannot
+ * receive yet stay in the outbox.
  *
- * <p>Carries {@code length(4) frame}, both ways. Large items and JGroups' messages go over JGroups' connection.
+ * <p>Both directions carry a sequence of {@code length(4) frame}. Large items and JGroups' messages use the bulk
+ * connection instead.
  *
- * <p>All methods are for the loop's thread, unless said otherwise.
+ * <p>Unless stated otherwise, the methods must be called on the event loop's thread.
  */
 final class Wire {
     private static final Logger log = LoggerFactory.getLogger(Wire.class);
@@ -30,12 +32,12 @@ final class Wire {
     private final WireLoop loop;
     private final LinkContext context;
 
-    /** The beginning of a frame whose end has not arrived; the first {@link #partLength} bytes. */
+    /** Holds, in its first {@link #partLength} bytes, the beginning of a frame that has not arrived completely. */
     private byte[] part = new byte[0];
 
     private int partLength;
 
-    /** What the socket did not take, if anything: {@link #unsentFrom} to its end. */
+    /** Holds, from {@link #unsentFrom} to its end, the bytes that the socket has not accepted yet. */
     private byte[] unsent = new byte[0];
 
     private int unsentFrom;
@@ -55,12 +57,12 @@ final class Wire {
         this.context = context;
     }
 
-    /** Any thread: begins to read, and offers itself to the link for sending. */
+    /** Starts reading, and offers this connection to the link for sending. May be called on any thread. */
     void open() {
         try {
             loop.executor().execute(this::register);
         } catch (RejectedExecutionException e) {
-            closeChannel(); // the node is closing
+            closeChannel(); // The node is closing.
         }
     }
 
@@ -76,7 +78,7 @@ final class Wire {
         link.offer(this);
     }
 
-    /** Any thread: sends what waits, at once if this is the loop's thread. */
+    /** Sends the queued frames: immediately on the event loop's thread, and asynchronously from any other thread. */
     void signal() {
         if (loop.isCurrent()) {
             flush();
@@ -85,7 +87,7 @@ final class Wire {
             try {
                 execute(askedFlush);
             } catch (Error e) {
-                flushAsked = false; // there is no memory for it: whoever comes next asks again
+                flushAsked = false; // The task could not be allocated, so let the next caller request the flush again.
                 throw e;
             }
         }
@@ -96,17 +98,17 @@ final class Wire {
         flush();
     }
 
-    /** Any thread: whether the peer does not take what was sent. */
+    /** Returns whether the socket is full because the peer is not reading fast enough. May be called on any thread. */
     boolean isStuck() {
         return stuck;
     }
 
-    /** Any thread. */
+    /** Returns whether the connection is closed. May be called on any thread. */
     boolean isClosed() {
         return closed;
     }
 
-    /** Any thread: ends the connection soon. */
+    /** Schedules the closing of the connection on its event loop. May be called on any thread. */
     void closeSoon() {
         if (!closing) {
             closing = true;
@@ -118,25 +120,29 @@ final class Wire {
         try {
             loop.executor().execute(task);
         } catch (RejectedExecutionException e) {
-            log.debug("{}: the loop of {} has ended, and closed it", context.nodeName(), link);
+            log.debug(
+                    "{}: the event loop has stopped and has already closed the fast connection to {}",
+                    context.nodeName(),
+                    link);
         }
     }
 
-    /** Writes the link's frames as far as the socket takes them. */
+    /** Writes the link's queued frames until the socket is full. */
     private void flush() {
         if (closed || closing || stuck || !link.sendsOver(this)) {
             return;
         }
         try {
             while (writeFrames()) {}
-        } catch (IOException | RuntimeException | Error e) { // without memory half a frame may have been sent
+            // After an OutOfMemoryError, half a frame may have been sent.
+        } catch (IOException | RuntimeException | Error e) {
             log.debug("{}: lost the connection to {}: {}", context.nodeName(), link, e.toString());
-            // Later: what ends with the connection calls back, and this may be the middle of somebody's work.
+            // Close later, because closing invokes RPC callbacks and the caller may be in the middle of other work.
             closeSoon();
         }
     }
 
-    /** Writes as many frames as go into one call of the system; whether there may be more. */
+    /** Writes as many frames as fit into one system call. Returns whether more frames may be ready to write. */
     private boolean writeFrames() throws IOException {
         ByteBuffer out = loop.out().clear();
         boolean more = false;
@@ -172,7 +178,7 @@ final class Wire {
         }
     }
 
-    /** The socket has something, or has room. */
+    /** Handles a socket that has become readable or writable. */
     void ready() {
         SelectionKey ready = key;
         try {
@@ -200,7 +206,7 @@ final class Wire {
         }
     }
 
-    /** Gives what has arrived to the receiver; false at the end of the connection. */
+    /** Reads from the socket and passes complete frames to the receiver. Returns false at the end of the stream. */
     private boolean read() throws IOException {
         ByteBuffer in = loop.in().clear().put(part, 0, partLength);
         if ((tls == null ? channel.read(in) : tls.read(channel, in)) < 0) {
@@ -228,7 +234,7 @@ final class Wire {
         return true;
     }
 
-    /** Ends the connection; the link sends over JGroups' from now on. */
+    /** Closes the connection. The link then sends its frames over the bulk connection. */
     void close() {
         if (closed) {
             return;

@@ -1,28 +1,31 @@
 package io.elastickv.embedded.internal.transport;
 
-/** What a node remembers of its attempts to make a {@link Wire} to one peer. */
+/** Tracks the attempts to open a fast connection ({@link Wire}) to one peer. */
 final class WireAttempts {
     private static final long NEVER = -1;
 
-    /** The peer's process may be of a release that knows no wires. */
+    /** The delay after a failed attempt. It is long because the peer may run a release without fast connections. */
     private static final long RETRY_NANOS = 10_000_000_000L;
 
-    /** Nobody can connect the other way, such as through a firewall, if the peer has not by now. */
+    /**
+     * How long this node waits for the peer to connect before connecting itself. A firewall may block the peer's
+     * direction.
+     */
     private static final long PEERS_TURN_NANOS = 2_000_000_000L;
 
     private long withoutSince = NEVER;
     private volatile boolean running;
     private volatile long notBefore;
 
-    /** There is a wire. */
+    /** Records that a fast connection exists. */
     void satisfied() {
         withoutSince = NEVER;
     }
 
     /**
-     * There is no wire. Whether to make one now.
+     * Records that there is no fast connection, and returns whether this node should open one now.
      *
-     * @param first whether it is this node that begins, or rather the peer
+     * @param first whether this node, and not the peer, is the side that normally connects
      */
     boolean due(long now, boolean first) {
         if (withoutSince == NEVER) {
@@ -31,7 +34,7 @@ final class WireAttempts {
         return !running && now >= notBefore && (first || now - withoutSince >= PEERS_TURN_NANOS);
     }
 
-    /** Whether the last one has. */
+    /** Returns whether the last attempt has failed. */
     boolean haveFailed() {
         return notBefore > 0;
     }

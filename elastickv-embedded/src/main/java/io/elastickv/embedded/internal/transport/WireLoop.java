@@ -12,19 +12,22 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link Wire}s of one event loop. The loop waits here instead of sleeping, and takes what has come at the
- * beginning of each iteration.
+ * The fast connections ({@link Wire}) of one event loop. An idle loop waits on this class's selector, and the loop
+ * reads the received frames at the beginning of each iteration.
  *
- * <p>For the loop's thread, except {@link #wakeup}.
+ * <p>Except for {@link #wakeup}, the methods must be called on the event loop's thread.
  */
 public final class WireLoop implements AutoCloseable {
-    /** Holds several full frames, and the beginning of another. */
+    /** The size of the read buffer, which holds several full frames and the beginning of another. */
     private static final int IN_BYTES = 256 << 10;
 
-    /** Two full frames, or many small ones. */
+    /** The size of the write buffer, which holds two full frames or many small frames. */
     private static final int OUT_BYTES = 128 << 10;
 
-    /** Takes all of {@link #OUT_BYTES} encrypted, and decrypted fits into {@link #IN_BYTES} behind part of a frame. */
+    /**
+     * The size of the buffer for TLS records. It holds {@link #OUT_BYTES} after encryption. After decryption, its
+     * contents fit into {@link #IN_BYTES} behind a partial frame.
+     */
     private static final int RECORD_BYTES = OUT_BYTES + 2 * TlsSession.MAX_RECORD_BYTES;
 
     private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -46,11 +49,15 @@ public final class WireLoop implements AutoCloseable {
         try {
             selector = Selector.open();
         } catch (IOException e) {
-            throw new UncheckedIOException("no more files can be opened", e);
+            throw new UncheckedIOException(
+                    "cannot open a selector for an event loop; check the limit on open files", e);
         }
     }
 
-    /** Who runs tasks on the loop, and refuses them once it has ended. Connections are made from now on. */
+    /**
+     * Sets the executor that runs tasks on the event loop, and enables fast connections for this loop. The executor
+     * must reject tasks once the loop has stopped.
+     */
     public void runBy(Executor loop) {
         executor = loop;
         wires.add(this);
@@ -64,7 +71,7 @@ public final class WireLoop implements AutoCloseable {
         return running;
     }
 
-    /** Waits until something has come, {@link #wakeup} is called, or the time is over. */
+    /** Waits until a socket is ready, {@link #wakeup} is called, or {@code nanos} nanoseconds have passed. */
     public void await(long nanos) {
         try {
             selector.select(Math.max(1, (nanos + NANOS_PER_MILLI - 1) / NANOS_PER_MILLI));
@@ -73,12 +80,12 @@ public final class WireLoop implements AutoCloseable {
             throw new UncheckedIOException(e);
         }
         if (Thread.interrupted()) {
-            // Nobody may interrupt a loop; if somebody did, it would never wait again.
+            // An event loop must not be interrupted. The flag is cleared because the selector would never wait again.
             selected = false;
         }
     }
 
-    /** Takes what has come, without waiting. */
+    /** Processes the sockets that are ready, without waiting. */
     public void take() {
         thread = Thread.currentThread();
         try {
@@ -98,12 +105,12 @@ public final class WireLoop implements AutoCloseable {
         keys.clear();
     }
 
-    /** Ends a wait, or the next one. Any thread. */
+    /** Ends the current wait, or the next wait if the loop is not waiting. May be called on any thread. */
     public void wakeup() {
         selector.wakeup();
     }
 
-    /** The loop ends: the links send over JGroups' connections again. */
+    /** Closes the loop's fast connections when the loop stops. The links then use their bulk connections again. */
     @Override
     public void close() {
         for (SelectionKey key : List.copyOf(selector.keys())) {
@@ -134,7 +141,7 @@ public final class WireLoop implements AutoCloseable {
         return in;
     }
 
-    /** Room for TLS records; on the heap, where the JDK encrypts without copying. */
+    /** Returns the buffer for TLS records. It is a heap buffer, which the JDK can encrypt without copying. */
     ByteBuffer records() {
         if (records == null) {
             records = ByteBuffer.allocate(RECORD_BYTES);
@@ -146,7 +153,7 @@ public final class WireLoop implements AutoCloseable {
         return out;
     }
 
-    /** Room for a frame that is being read; valid until the next one. */
+    /** Returns a buffer for a frame that is being read. The buffer is reused for the next frame. */
     byte[] frame(int length) {
         if (frame.length < length) {
             frame = new byte[length];

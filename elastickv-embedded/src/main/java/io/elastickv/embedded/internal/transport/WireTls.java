@@ -5,12 +5,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
-/** The TLS records of a {@link Wire}, in a buffer that all wires of a loop share. For the loop's thread. */
+/**
+ * Encrypts and decrypts the TLS records of a fast connection, in a buffer that all fast connections of an event loop
+ * share. Must be used only on the loop's thread.
+ */
 final class WireTls {
     private final TlsSession session;
     private final WireLoop loop;
 
-    /** The beginning of a record whose end has not arrived. */
+    /** The beginning of a record that has not arrived completely. */
     private final ByteBuffer part =
             ByteBuffer.allocate(TlsSession.MAX_RECORD_BYTES).flip();
 
@@ -19,14 +22,19 @@ final class WireTls {
         this.loop = loop;
     }
 
-    /** Valid until a wire of the loop reads or writes again. */
+    /**
+     * Encrypts {@code plain}. The result is valid only until the next read or write on any fast connection of the loop.
+     */
     ByteBuffer encrypt(ByteBuffer plain) throws IOException {
         ByteBuffer records = loop.records().clear();
         session.encrypt(plain, records);
         return records.flip();
     }
 
-    /** Decrypts all whole records that one read gives; negative at the end of the connection. */
+    /**
+     * Reads from the channel once, and decrypts all complete records into {@code plain}. Returns a negative number at
+     * the end of the stream.
+     */
     int read(SocketChannel channel, ByteBuffer plain) throws IOException {
         ByteBuffer records = loop.records().clear().put(part);
         int count = channel.read(records);

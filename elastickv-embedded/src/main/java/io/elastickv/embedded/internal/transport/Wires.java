@@ -14,16 +14,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the {@link Wire}s of a node: one to each peer that is reachable, to the port where the peer listens anyway.
+ * Opens the fast connections ({@link Wire}) of a node: one to each reachable peer, on the same port as the bulk
+ * connection.
  *
- * <p>Of two nodes the one with the lower address connects. After the handshake it greets with {@code greeting(4)
- * version(1) its address}; the other answers with the version, and frames may flow. A peer that knows no wires takes
- * the greeting for that of a stranger and closes the connection: then JGroups' connection goes on carrying everything.
+ * <p>Of two nodes, the node with the lower address connects. After the handshake, it sends {@code greeting(4)
+ * version(1) address}, with its own address. The other node replies with the version, and frames can then be sent. A
+ * peer that does not support fast connections does not recognize the greeting and closes the socket. In that case, the
+ * bulk connection continues to carry all traffic.
  */
 final class Wires {
     private static final Logger log = LoggerFactory.getLogger(Wires.class);
 
-    /** Where JGroups' own connections begin with "bela". */
+    /** The first bytes of a fast connection. A bulk connection starts with JGroups' cookie "bela" instead. */
     private static final byte[] GREETING = {'e', 'k', 'v', 'w'};
 
     static final int GREETING_BYTES = 4;
@@ -39,12 +41,15 @@ final class Wires {
         this.links = links;
     }
 
-    /** From now on wires are made, and shared out among the loops. */
+    /** Adds an event loop. Fast connections are opened once there is a loop, and are distributed over all loops. */
     void add(WireLoop loop) {
         loops.add(loop);
     }
 
-    /** Makes a wire to a peer if there should be one. The monitor's thread calls it every now and then. */
+    /**
+     * Opens a fast connection to a peer if one is missing and an attempt is due. Called periodically by the monitor
+     * thread.
+     */
     void keep(Link link, long now) {
         WireAttempts attempts = link.wireAttempts;
         if (link.hasWire()) {
@@ -61,7 +66,7 @@ final class Wires {
             try {
                 context.thread("connect", () -> connect(link)).start();
             } catch (OutOfMemoryError e) {
-                attempts.failed(now); // no thread can be made at the moment
+                attempts.failed(now); // No thread can be started at the moment.
             }
         }
     }
@@ -75,7 +80,11 @@ final class Wires {
             open(link, socket);
             attempts.succeeded();
         } catch (IOException | RuntimeException | Error e) {
-            log.debug("{}: no wire to {}, its frames go over JGroups' connection", context.nodeName(), link, e);
+            log.debug(
+                    "{}: could not open a fast connection to {}, so its frames use the bulk connection",
+                    context.nodeName(),
+                    link,
+                    e);
             Util.close(socket);
             attempts.failed(context.nanos());
         }
@@ -92,23 +101,23 @@ final class Wires {
         out.flush();
         int answer = socket.in().read();
         if (answer != VERSION) {
-            throw new IOException("the peer knows no wires: " + answer);
+            throw new IOException("the peer does not support fast connections; its reply was " + answer);
         }
     }
 
-    /** Whether a connection that begins with these bytes is to be a wire. */
+    /** Returns whether a connection that starts with these bytes is a fast connection. */
     static boolean isGreeting(byte[] first) {
         return Arrays.equals(first, GREETING);
     }
 
-    /** Takes a connection of which the greeting has been read. */
+    /** Accepts a fast connection whose greeting has already been read. */
     void accept(PeerSocket socket) throws IOException {
         DataInputStream in = new DataInputStream(socket.in());
         int version = in.readUnsignedByte();
         IpAddress peer = PeerConnection.readAddress(socket, in);
         Link link = loops.isEmpty() ? null : links.to(peer);
         if (link == null || version != VERSION) {
-            throw new IOException("no wire of version " + version + " to " + peer + " here");
+            throw new IOException("cannot accept a fast connection of version " + version + " from " + peer);
         }
         socket.out().write(VERSION);
         open(link, socket);

@@ -1,10 +1,14 @@
 /**
- * The node's network: one JGroups channel per node, frames of group messages, and calls between nodes.
+ * The network of a node: connections to its peers, frames that carry Raft group messages, and RPCs between nodes. Start
+ * reading at {@code ClusterChannel}.
  *
- * <p>Only this package imports {@code org.jgroups}. It knows nothing of the packages above it: payloads are bytes.
- * docs/adr/0010 and 0011 give the reasons for its shape.
+ * <p>Two nodes have up to two connections. The fast connection ({@code Wire}) carries small messages, and an event loop
+ * reads and writes it directly. The bulk connection belongs to the node's JGroups channel and carries everything else.
  *
- * <p>Large because it is the wall around JGroups, whose types its classes pass to each other.
+ * <p>Only this package imports {@code org.jgroups}. It does not depend on the higher layers, and treats payloads as
+ * opaque bytes. docs/adr/0010 and 0011 explain the design.
+ *
+ * <p>Large because it isolates JGroups from the rest of the code, and its classes pass JGroups types to each other.
  */
 @NullMarked
 package io.elastickv.embedded.internal.transport;

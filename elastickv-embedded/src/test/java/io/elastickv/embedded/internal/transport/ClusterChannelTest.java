@@ -146,9 +146,9 @@ class ClusterChannelTest {
         assertThat(nodes.get(0).call("n1", ECHO, "self".getBytes(UTF_8))).isEqualTo("self".getBytes(UTF_8));
     }
 
-    /** Such as no memory, or no thread for a new connection, for a moment. */
+    /** For example, the process temporarily has no memory, or cannot start a thread for a new connection. */
     @Test
-    void anErrorInASenderIsNotItsEnd() throws Exception {
+    void aSenderThreadSurvivesAnError() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(2);
         start(TestNode.config("n2", addresses.get(1), addresses));
         AtomicInteger errors = new AtomicInteger();
@@ -183,7 +183,7 @@ class ClusterChannelTest {
     }
 
     @Test
-    void whatWaitsForOnePeerLeavesTogether() throws Exception {
+    void messagesQueuedForOnePeerShareFrames() throws Exception {
         startCluster(2);
         TestNode one = nodes.get(0);
         long before = one.channel.stats().framesSent();
@@ -197,7 +197,8 @@ class ClusterChannelTest {
 
     @Test
     void aMessageOfSeventeenMegabytesPassesAndSmallOnesOvertakeIt() throws Exception {
-        // Who does not get the processor for a second is not to be taken for dead here: that would end the call.
+        // Use a long timeout. On a busy machine, a node that is not scheduled for a second would count as dead, which
+        // would fail the RPC.
         startCluster(2, quick(20_000));
         byte[] large = new byte[17 << 20];
         new Random(1).nextBytes(large);
@@ -220,14 +221,14 @@ class ClusterChannelTest {
         assertThat(nodes.get(0).channel.outboxBytes("n2")).isLessThan(1000);
     }
 
-    /** Otherwise one of two protocols with the same number would get the calls of the other. */
+    /** Otherwise, if two protocols used the same method number, one would receive the other's requests. */
     @Test
     void aMethodHasOneHandler() throws Exception {
         startCluster(1);
         NodeRpc rpc = nodes.get(0).channel.rpc();
         assertThatThrownBy(() -> rpc.register(ECHO, (from, payload, responder) -> {}))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("answered already");
+                .hasMessageContaining("already has a handler");
         rpc.unregister(ECHO);
         rpc.register(ECHO, (from, payload, responder) -> {});
     }
@@ -247,7 +248,7 @@ class ClusterChannelTest {
     }
 
     @Test
-    void aCallThatMeetsANodeOnItsWayDownHasNoAnswerAndIsNoFailure() throws Exception {
+    void aCallToAClosingNodeHasNoAnswerAndCountsNoCallbackFailure() throws Exception {
         startCluster(2);
         nodes.get(1).channel.rpc().register(2, (from, payload, responder) -> {
             throw new RejectedExecutionException("the loop has ended");
@@ -258,7 +259,7 @@ class ClusterChannelTest {
     }
 
     @Test
-    void aCallThatNobodyAnswersEndsAtItsTimeout() throws Exception {
+    void anUnansweredCallFailsAtItsTimeout() throws Exception {
         startCluster(2);
         nodes.get(1).channel.rpc().register(2, (from, payload, responder) -> {});
         long start = System.nanoTime();
@@ -285,8 +286,8 @@ class ClusterChannelTest {
     }
 
     /**
-     * Where containers are started anew a name is first unknown, then an address that another one had, then the right
-     * one.
+     * When a container restarts, its host name may first be unknown, then resolve to an outdated address, and only then
+     * resolve to the right address.
      */
     @Test
     void aPeerIsFoundWhereverItsNameLeads() throws Exception {
@@ -336,18 +337,18 @@ class ClusterChannelTest {
     }
 
     @Test
-    void whoStartsFirstDoesNotWaitForSeedsThatAreDown() throws Exception {
+    void theFirstNodeDoesNotWaitForSeedsThatAreDown() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(3);
-        int patience = 40_000;
+        int joinTimeoutMillis = 40_000;
         ChannelConfig.Timeouts timeouts =
-                new ChannelConfig.Timeouts(200, 1_000, 1_000, 100, patience, 200, 300, 1_000, 1_000, 4_000);
+                new ChannelConfig.Timeouts(200, 1_000, 1_000, 100, joinTimeoutMillis, 200, 300, 1_000, 1_000, 4_000);
         long start = System.nanoTime();
         TestNode one = start(TestNode.config("n1", addresses.get(0), addresses).timeouts(timeouts));
         await().untilAsserted(() -> assertThat(one.channel.view()).isEqualTo(Set.of("n1")));
-        assertThat(System.nanoTime() - start).isLessThan(TimeUnit.MILLISECONDS.toNanos(patience));
+        assertThat(System.nanoTime() - start).isLessThan(TimeUnit.MILLISECONDS.toNanos(joinTimeoutMillis));
     }
 
-    /** A node that lost its directory, or never had one, knows no earlier incarnation: it has only its clock. */
+    /** A node that has lost its data directory, or never had one, derives its incarnation from its clock alone. */
     @Test
     void aPeerWhoseClockWasSetBackIsHeardAgain() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(2);
@@ -425,7 +426,7 @@ class ClusterChannelTest {
     }
 
     @Test
-    void whoJoinsThroughAnyMemberIsInItsViewAtOnce() throws Exception {
+    void aNodeThatJoinsThroughAnyMemberIsInTheViewImmediately() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(3);
         TestNode first = start(TestNode.config("n1", addresses.get(0), List.of()));
         TestNode second = start(TestNode.config("n2", addresses.get(1), addresses.subList(0, 1)));
@@ -468,7 +469,7 @@ class ClusterChannelTest {
         appender.start();
         root.addAppender(appender);
         try {
-            startCluster(3); // at once: each has a view of its own at first
+            startCluster(3); // The nodes start concurrently, so each begins with a view of its own.
             await().atMost(Duration.ofSeconds(15)).untilAsserted(() -> {
                 for (TestNode node : nodes) {
                     assertThat(node.channel.view()).isEqualTo(Set.of("n1", "n2", "n3"));
@@ -507,7 +508,7 @@ class ClusterChannelTest {
         nodes.get(1).channel.setClusterId(b);
         assertThat(failureOf(nodes.get(0).callAsync("n2", ECHO, new byte[1], seconds(1))))
                 .isEqualTo(RpcFailure.NO_ANSWER);
-        assertThat(nodes.get(1).channel.stats().framesOfStrangers()).isPositive();
+        assertThat(nodes.get(1).channel.stats().framesOfOtherClusters()).isPositive();
         await().untilAsserted(
                         () -> assertThat(nodes.get(0).channel.isConnected("n2")).isFalse());
     }
@@ -527,12 +528,12 @@ class ClusterChannelTest {
     }
 
     @Test
-    void whatWasMeantForTheNodeThatHadTheAddressBeforeIsNotTaken() throws Exception {
+    void framesForThePreviousNodeAtAnAddressAreDropped() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(2);
         TestNode one = start(TestNode.config("n1", addresses.get(0), addresses));
         TestNode two = start(TestNode.config("n2", addresses.get(1), addresses));
         awaitConnected(nodes);
-        network.drop("n1", "n2"); // no goodbye is heard
+        network.drop("n1", "n2"); // so that n1 does not receive the GOODBYE
         two.close();
         TestNode other = start(TestNode.config("n3", addresses.get(1), List.of()));
         one.channel.sendGroup("n2", 1, EncodedMessage.of(new byte[10]));
@@ -613,9 +614,9 @@ class ClusterChannelTest {
         long seed = System.nanoTime();
         Random random = new Random(seed);
         TestNode one = nodes.get(0);
-        IpAddress stranger = new IpAddress("127.0.0.1", 1);
+        IpAddress unknown = new IpAddress("127.0.0.1", 1);
         java.nio.ByteBuffer out = java.nio.ByteBuffer.allocate(2000);
-        out.put(Frames.encodeHeader(new byte[16], Frames.nameBytes("stranger"), 5, true));
+        out.put(Frames.encodeHeader(new byte[16], Frames.nameBytes("unknown"), 5, true));
         Frames.putGroup(out, 7, EncodedMessage.of(new byte[40]), 40);
         Frames.putRequest(out, 9, ECHO, EncodedMessage.of(new byte[50]), 50);
         Frames.putResponse(out, 9, 5, Frames.STATUS_OK, EncodedMessage.of(new byte[60]), 60);
@@ -627,11 +628,11 @@ class ClusterChannelTest {
             for (int i = random.nextInt(4); i >= 0; i--) {
                 frame[2 + random.nextInt(frame.length - 2)] = (byte) random.nextInt();
             }
-            // Throws if anything does.
+            // An exception from the receiver would propagate here and fail the test.
             one.channel
                     .transport()
                     .receive(
-                            stranger,
+                            unknown,
                             frame,
                             0,
                             random.nextInt(8) == 0 ? 2 + random.nextInt(frame.length - 2) : frame.length);
@@ -642,7 +643,7 @@ class ClusterChannelTest {
     }
 
     @Test
-    void anAnswerForAnEarlierLifeEndsNoCall() throws Exception {
+    void aReplyToAnEarlierIncarnationCompletesNoCall() throws Exception {
         startCluster(2);
         nodes.get(1).channel.rpc().register(2, (from, payload, responder) -> {});
         CompletableFuture<byte[]> call = nodes.get(0).callAsync("n2", 2, new byte[1], seconds(1));

@@ -16,13 +16,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Somebody else in the same JVM uses JGroups as well, and configures it by system properties, as application servers
- * do.
+ * Tests a JVM in which another library also uses JGroups and configures it with system properties, as application
+ * servers do.
  */
 @Timeout(60)
 final class ForeignPropertiesIT {
 
-    /** Of the loopback interface as well; the test listens there, so that whoever follows the properties ends here. */
+    /**
+     * Another loopback address. The test listens there, so a node that obeyed the properties would only reach the test.
+     */
     private static final String FOREIGN_HOST = "127.0.0.9";
 
     private final List<AutoCloseable> open = new ArrayList<>();
@@ -62,7 +64,7 @@ final class ForeignPropertiesIT {
                 "jgroups.external_addr=HOST",
                 "jgroups.external_addr=127.0.0.1 jgroups.external_port=PORT"
             })
-    void theAddressOfTheNodeHolds(String settings) throws Exception {
+    void jgroupsSystemPropertiesDoNotChangeTheNodesAddress(String settings) throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(2);
         int foreignPort = FreePorts.choose();
         occupy("127.0.0.1", foreignPort);

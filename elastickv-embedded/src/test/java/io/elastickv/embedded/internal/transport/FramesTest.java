@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class FramesTest {
     private static final byte[] CLUSTER = HexFormat.of().parseHex("000102030405060708090a0b0c0d0e0f");
 
-    /** Writes down what it is given. */
+    /** Records the items that it receives. */
     private static class Recorder implements Frames.Items {
         final List<String> items = new ArrayList<>();
         int payloadBytes;
@@ -91,7 +91,7 @@ class FramesTest {
     }
 
     @Test
-    void whatIsWrittenIsRead() {
+    void everyItemSurvivesARoundTrip() {
         byte[] frame = oneOfEach();
         ByteBuffer in = ByteBuffer.wrap(frame).asReadOnlyBuffer();
         Frames.Header header = Objects.requireNonNull(Frames.readHeader(in));
@@ -115,7 +115,7 @@ class FramesTest {
     }
 
     @Test
-    void aTokenTellsNodesAndTheirLivesApart() {
+    void tokensDifferByNameAndIncarnation() {
         byte[] n1 = Frames.nameBytes("n1");
         assertThat(Frames.token(n1, 1)).isEqualTo(0xdafb98682d32ee73L);
         assertThat(Frames.token(n1, 1)).isNotEqualTo(Frames.token(n1, 2));

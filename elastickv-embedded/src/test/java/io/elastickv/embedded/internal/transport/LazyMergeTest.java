@@ -17,14 +17,14 @@ class LazyMergeTest {
     }
 
     @Test
-    void searchesAreRareWhileTheViewHasEverybody() {
+    void searchesAreRareWhileTheViewIsComplete() {
         assertThat(searchesIn(600)).isEqualTo(3 + 10);
         complete = false;
         assertThat(searchesIn(20)).isEqualTo(20);
     }
 
     @Test
-    void newsOfAnotherViewAreAnswered() {
+    void aMessageFromAnotherViewTriggersSearches() {
         searchesIn(10);
         UUID other = UUID.randomUUID();
         merge.addInfo(other, new ViewId(other, 1), null, null);

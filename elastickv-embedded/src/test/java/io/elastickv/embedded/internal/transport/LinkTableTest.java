@@ -30,7 +30,7 @@ final class LinkTableTest {
         }));
     }
 
-    /** The system gives a port that one client had to the next one, which is gone before it has said anything here. */
+    /** The operating system reuses one client's port for another client, which then leaves without sending a frame. */
     @Test
     void nothingIsKeptOfClientsThatHaveGone() throws Exception {
         LinkTable links = new LinkTable(context);

@@ -5,7 +5,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/** The least of an event loop: reads and writes a node's connections, and runs what it is given. */
+/** A minimal event loop, which serves a node's fast connections and runs submitted tasks. */
 final class LoopThread implements Executor, AutoCloseable {
     private static final long WAIT_NANOS = 20_000_000L;
 

@@ -22,7 +22,7 @@ class OutboxTest {
     };
 
     @Test
-    void refusesWhatDoesNotFitAndTakesItLater() {
+    void aFullOutboxRejectsItemsUntilAFrameIsTaken() {
         Outbox outbox = new Outbox(40, 1000);
         assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[900]))).isTrue();
         assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[200]))).isFalse();
@@ -125,7 +125,7 @@ class OutboxTest {
     }
 
     @Test
-    void chunksMakeTheItemAndALostOneLosesIt() {
+    void chunksAreReassembledAndALostChunkDiscardsTheItem() {
         Assembly assembly = new Assembly(1_000_000);
         byte[] item = new byte[500_000];
         new Random(1).nextBytes(item);

@@ -6,8 +6,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between the nodes of a test, by node name. One object for all channels of the cluster: put it into each
- * {@link ChannelConfig.Builder#linkFilter}. What is cut vanishes without an error, JGroups' own messages included.
+ * Simulates network partitions between the nodes of a test, which are identified by name. Pass the same instance to
+ * {@link ChannelConfig.Builder#linkFilter} for every channel of the cluster. Blocked messages, including JGroups' own,
+ * are dropped without an error.
  */
 public final class PartitionableNetwork implements LinkFilter {
     private final Map<PeerAddress, String> names = new ConcurrentHashMap<>();
@@ -34,23 +35,23 @@ public final class PartitionableNetwork implements LinkFilter {
         return !isolated.contains(from) && !isolated.contains(to) && !cut.contains(from + "\n" + to);
     }
 
-    /** Cuts a node off from all others, both ways. */
+    /** Blocks all messages between a node and all other nodes. */
     public void partition(String node) {
         isolated.add(node);
     }
 
-    /** Cuts the messages from one node to another; the way back stays open. */
+    /** Blocks the messages from one node to another, but not those in the opposite direction. */
     public void dropOneWay(String from, String to) {
         cut.add(from + "\n" + to);
     }
 
-    /** Cuts two nodes off from each other, both ways. */
+    /** Blocks the messages between two nodes in both directions. */
     public void drop(String one, String other) {
         dropOneWay(one, other);
         dropOneWay(other, one);
     }
 
-    /** Everything passes again. */
+    /** Allows all messages again. */
     public void heal() {
         isolated.clear();
         cut.clear();

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A node's network in a process of its own, which can be killed and stopped. Answers method 1 with what it was sent.
+ * Runs a node's channel in a separate process, which a test can kill or pause. The process echoes requests to method 1.
  */
 final class PeerProcess implements AutoCloseable {
     final Process process;
@@ -72,7 +72,7 @@ final class PeerProcess implements AutoCloseable {
         });
         node.channel.start();
         System.out.println("ready");
-        Thread.sleep(120_000); // never longer than any test
+        Thread.sleep(120_000); // Exit eventually, even if the test fails to kill this process.
         System.exit(1);
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a node notices of processes that are killed and stopped. */
+/** Tests how a node detects peer processes that are killed or paused. */
 @Timeout(90)
 @Tag("process")
 class PeerProcessTest {
@@ -62,7 +62,7 @@ class PeerProcessTest {
         quickly().until(() -> node.channel.view().equals(Set.of("a", "c")));
         long view = millisSince(start);
         System.out.printf("SIGKILL: unreachable after %d ms, out of the view after %d ms%n", unreachable, view);
-        assertThat(unreachable).isLessThan(900); // before the silence would have told
+        assertThat(unreachable).isLessThan(900); // sooner than the failure detector's timeout
         assertThat(node.reachability).contains("-b").doesNotContain("-c");
         start = System.nanoTime();
         b = PeerProcess.start("b", addresses.get(1), addresses);
@@ -73,11 +73,11 @@ class PeerProcessTest {
     }
 
     @Test
-    void aStoppedProcessHoldsNobodyElseUp() throws Exception {
+    void aPausedProcessDoesNotDelayOtherPeers() throws Exception {
         long start = System.nanoTime();
         Signals.pause(b.process);
         CompletableFuture<byte[]> waiting = node.callAsync("b", ECHO, new byte[10], TimeUnit.SECONDS.toNanos(30));
-        // More than sockets and outbox hold: what does not fit is dropped, and no call here blocks.
+        // Send more than the sockets and the outbox can hold. The excess must be dropped without blocking the sender.
         long slowest = 0;
         byte[] payload = new byte[20_000];
         for (int i = 0; i < 4_000; i++) {
@@ -105,7 +105,7 @@ class PeerProcessTest {
                         + " another %d ms%n",
                 unreachable, millisSince(start), slowest / 1_000_000, slowestCall / 1_000_000);
         assertThat(node.reachability).doesNotContain("-c");
-        // Longer than the time after which its connection is replaced.
+        // Wait long enough for the connection to the silent peer to be replaced.
         await().pollDelay(Duration.ofSeconds(4)).until(() -> true);
         assertThat(node.call("c", ECHO, new byte[] {1})).hasSize(1);
         start = System.nanoTime();

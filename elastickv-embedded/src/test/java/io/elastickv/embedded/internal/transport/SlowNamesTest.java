@@ -12,16 +12,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * The name service takes its time: who tells a node of others, or calls them, has better things to do than wait for it.
- */
+/** Tests that a slow name service blocks neither the thread that registers a peer nor a thread that sends an RPC. */
 @Timeout(60)
 final class SlowNamesTest {
 
     private static final Duration AT_ONCE = Duration.ofSeconds(5);
 
     @Test
-    void nobodyWaitsForTheNameService() throws Exception {
+    void noCallerWaitsForTheNameService() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(2);
         PeerAddress named = new PeerAddress("n2.test", addresses.get(1).port());
         CountDownLatch answer = new CountDownLatch(1);

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The findings of docs/jgroups-raft-findings.md that the stock log, FileBasedLog, shows alone. Each test is a control:
- * if a new release of jgroups-raft fails it, the finding is to be looked at again.
+ * Reproduces the findings in docs/jgroups-raft-findings.md that concern only jgroups-raft's own log, FileBasedLog. Each
+ * test asserts the faulty behavior. If a test fails with a new release of jgroups-raft, review the finding.
  */
 @Timeout(30)
 class StockLogControlTest {
-    /** What LogEntryStorage writes before each command. */
+    /** The size of the header that LogEntryStorage writes before each command. */
     static final int HEADER = 26;
 
     @TempDir
@@ -131,7 +131,8 @@ class StockLogControlTest {
         try (Log log = open()) {
             assertThat(log.useFsync()).isTrue();
             log.append(1, entry(1, "before"));
-            // What Follower.handleInstallSnapshotRequest does for a snapshot that ends at 10, and two entries after it.
+            // Repeat the steps of Follower.handleInstallSnapshotRequest for a snapshot at index 10, and then append two
+            // entries.
             log.reinitializeTo(10, new LogEntry(3, null));
             assertThat(Files.size(entriesFile)).isZero();
             log.append(11, entry(3, "eleven"));
@@ -150,7 +151,7 @@ class StockLogControlTest {
 
     @Test
     void aTemporaryFileOfAnInterruptedTruncationBringsDeletedEntriesBack() throws Exception {
-        // Long enough for LogEntryStorage to write without room after it.
+        // Make the entries long enough that LogEntryStorage preallocates no space after them.
         String padding = "-".repeat(5_000);
         try (Log log = open()) {
             for (int i = 1; i <= 6; i++) {
@@ -158,13 +159,14 @@ class StockLogControlTest {
             }
             log.commitIndex(2);
         }
-        // A truncation to 2 that was interrupted before FileStorage.truncateFrom moved its temporary file.
+        // Simulate a truncation to index 2 that was interrupted before FileStorage.truncateFrom moved its temporary
+        // file.
         byte[] file = Files.readAllBytes(entriesFile);
         Files.write(
                 directory.resolve("entries.raft.tmp"),
                 Arrays.copyOfRange(file, HEADER + padding.length() + 1, file.length));
         try (Log log = open()) {
-            // The new leader has something else at 4, and nothing after it.
+            // The new leader has a different entry at index 4, and no later entries.
             log.deleteAllEntriesStartingFrom(4);
             log.append(4, entry(2, "N" + padding));
             log.commitIndex(4);

@@ -27,21 +27,21 @@ import org.jgroups.util.ExtendedUUID;
 import org.jgroups.util.Util;
 
 /**
- * The stock ELECTION and RAFT over a wire that the test holds in its hands: no channel, no threads. What the node sends
- * waits in a list until the test delivers or drops it. The stock RAFT offers this itself ("synchronous").
+ * Runs jgroups-raft's unmodified ELECTION and RAFT protocols without a channel or threads, using RAFT's own
+ * "synchronous" mode. The messages that the node sends stay in a list until the test delivers or drops them.
  */
 final class StockNode implements AutoCloseable {
-    /** RAFT with those methods within reach that its own threads call. */
+    /** Exposes the methods that RAFT's own threads normally call. */
     static final class Raft extends RAFT {
         Raft() {
-            id = RAFT_ID; // JGroups knows the ids of the stock classes only, by their names
+            id = RAFT_ID; // JGroups assigns protocol ids by class name, so a subclass has none.
         }
 
         void snapshotNow() throws Exception {
             takeSnapshot();
         }
 
-        /** One batch of the queue: a read followed by a write, as two clients send them at the same time. */
+        /** Processes a read followed by a write in one batch, as happens when two clients send them concurrently. */
         CompletableFuture<byte[]> readAlongWithAWrite(String read, String write) {
             byte[] query = read.getBytes(UTF_8);
             byte[] command = write.getBytes(UTF_8);
@@ -57,7 +57,7 @@ final class StockNode implements AutoCloseable {
         }
     }
 
-    /** ELECTION whose rounds the test starts. */
+    /** An ELECTION whose election attempts the test starts. */
     static final class Election extends ELECTION {
         Election() {
             id = ELECTION_ID;
@@ -77,7 +77,7 @@ final class StockNode implements AutoCloseable {
         }
     }
 
-    /** Where the node's messages end. */
+    /** The bottom of the protocol stack, which collects the sent messages. */
     private final class Wire extends Protocol {
         @Override
         public Object down(Message message) {
@@ -90,7 +90,7 @@ final class StockNode implements AutoCloseable {
         }
     }
 
-    /** Remembers the commands in their order; "get" answers with all of them. */
+    /** A state machine that records the commands in order. The command "get" returns all of them. */
     final class Commands implements StateMachine {
         @Override
         public byte[] apply(byte[] data, int offset, int length, boolean serialize) throws Exception {
@@ -133,7 +133,7 @@ final class StockNode implements AutoCloseable {
     StockNode(Path directory, String name, List<String> members) {
         address = ExtendedUUID.randomUUID(name).put(RAFT.raft_id_key, Util.stringToBytes(name));
         raft.members(members).raftId(name).logDir(directory.toString()).logPrefix(name);
-        // Resends only when the test says so.
+        // Resend only when the test triggers it.
         raft.resendInterval(3_600_000).synchronous(true).stateMachine(new Commands());
         Wire wire = new Wire();
         election.setDownProtocol(wire);
@@ -143,7 +143,7 @@ final class StockNode implements AutoCloseable {
         raft.setAddress(address);
     }
 
-    /** Where RAFT.createLogName puts the log. */
+    /** Returns the path at which RAFT.createLogName puts the log. */
     static Path logOf(Path directory, String name) {
         return directory.resolve(name + ".log");
     }
@@ -158,7 +158,7 @@ final class StockNode implements AutoCloseable {
         return new LogEntry(term, command.getBytes(UTF_8));
     }
 
-    /** What the node's log holds from earlier terms. */
+    /** Fills the node's log with entries from earlier terms. */
     static void seed(Path directory, String name, LogEntry... entries) throws Exception {
         try (Log log = openLog(directory, name)) {
             log.append(1, LogEntries.create(entries));
@@ -172,9 +172,9 @@ final class StockNode implements AutoCloseable {
         return this;
     }
 
-    /** What ELECTION does with the outcome of a round. */
+    /** Makes this node the leader, as ELECTION does after a successful election. */
     void lead(long term) {
-        raft.currentTerm(term - 1); // it has heard of the term before, and stepped down if it led
+        raft.currentTerm(term - 1); // The node learns of the previous term, and steps down if it was the leader.
         raft.setLeaderAndTerm(address, term);
     }
 
@@ -183,7 +183,7 @@ final class StockNode implements AutoCloseable {
         return raft.setAsync(bytes, 0, bytes.length, null);
     }
 
-    /** A write whose answer nobody waits for. */
+    /** Submits a write and ignores its result. */
     void submit(String command) {
         CompletableFuture<byte[]> unused = set(command);
     }
@@ -193,7 +193,7 @@ final class StockNode implements AutoCloseable {
         return raft.getAsync(bytes, 0, bytes.length, null);
     }
 
-    /** What the node has sent since the last call. */
+    /** Removes and returns the messages that the node has sent since the last call. */
     List<Message> take() {
         List<Message> taken = sent;
         sent = new ArrayList<>();
@@ -206,7 +206,7 @@ final class StockNode implements AutoCloseable {
         }
     }
 
-    /** Delivers between these two until they have nothing more to say; what they send to others is lost. */
+    /** Delivers messages between two nodes until neither sends any more. Messages to other nodes are dropped. */
     static void exchange(StockNode one, StockNode other) {
         for (int i = 0; i < 100; i++) {
             List<Message> there = one.take();
@@ -217,7 +217,7 @@ final class StockNode implements AutoCloseable {
                 return;
             }
         }
-        throw new AssertionError("no end to it");
+        throw new AssertionError("the nodes never stopped exchanging messages");
     }
 
     @Override

@@ -37,9 +37,9 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The findings of docs/jgroups-raft-findings.md about the stock RAFT and ELECTION, with their own log and over a wire
- * that the test holds in its hands: see StockNode. Each test is a control: if a new release of jgroups-raft fails it,
- * the finding is to be looked at again.
+ * Reproduces the findings in docs/jgroups-raft-findings.md that concern jgroups-raft's RAFT and ELECTION protocols. The
+ * protocols use their own log, and the test controls the delivery of every message; see {@link StockNode}. Each test
+ * asserts the faulty behavior. If a test fails with a new release of jgroups-raft, review the finding.
  */
 @Timeout(30)
 class StockProtocolControlTest {
@@ -58,7 +58,7 @@ class StockProtocolControlTest {
         nodes.forEach(StockNode::close);
     }
 
-    /** A, B and C, in one view. */
+    /** Starts A, B and C in one view. */
     private void startThree() throws Exception {
         a = start("A");
         b = start("B");
@@ -76,13 +76,13 @@ class StockProtocolControlTest {
         return node;
     }
 
-    /** Its log can be opened and read, but nothing can be written. */
+    /** Starts a node whose log can be opened and read, but not written. */
     private StockNode startOnAFullDisk(String name) throws Exception {
         Path log = StockNode.logOf(directory, name);
         Files.createDirectories(log);
         Path link = Files.createSymbolicLink(log.resolve("entries.raft"), Path.of("/dev/full"));
         StockNode node = start(name);
-        Files.delete(link); // it is open
+        Files.delete(link); // the log has already opened the file
         return node;
     }
 
@@ -90,7 +90,7 @@ class StockProtocolControlTest {
         StockNode.seed(directory, name, entries);
     }
 
-    /** All of them see each other; who is reached is up to the test. */
+    /** Installs a view with all given nodes. The test still decides which messages are delivered. */
     private static void view(StockNode... seen) {
         List<Address> addresses = new ArrayList<>();
         for (StockNode node : seen) {
@@ -167,20 +167,20 @@ class StockProtocolControlTest {
         c.submit("y");
         c.take(); // lost: only C has y
 
-        // A and B vote; A's log is the better one.
+        // A and B vote, and A wins because its log is more up to date.
         a.lead(4);
         a.raft.flushCommitTable();
         exchange(a, b);
         assertThat(a.applied).containsExactly("x");
         assertThat(b.raft.log().lastAppended()).isEqualTo(1);
 
-        // B and C vote. The last term decides, and C's is the higher one.
+        // B and C vote, and C wins because its last entry has the higher term.
         assertThat(last(c).term()).isGreaterThan(last(b).term());
         c.lead(5);
         c.raft.flushCommitTable();
         exchange(c, b);
 
-        // A correct leader commits no entry of an earlier term before one of its own.
+        // A correct leader does not commit an entry of an earlier term before it has committed one of its own term.
         assertThat(c.applied).containsExactly("y");
         assertThat(a.applied).containsExactly("x");
         assertThat(a.raft.commitIndex()).isEqualTo(1);
@@ -195,7 +195,7 @@ class StockProtocolControlTest {
         exchange(c, a);
         assertThat(text(write)).isEqualTo("acknowledged");
 
-        // C is gone; A has the write and leads.
+        // C fails. A has the write and becomes the leader.
         a.lead(2);
         CompletableFuture<byte[]> read = a.raft.readAlongWithAWrite("get", "next");
         assertThat(read).isNotDone();
@@ -211,7 +211,7 @@ class StockProtocolControlTest {
     @Test
     void anEmptyRequestMakesAFollowerCommitWhatItsLeaderDoesNotHave() throws Exception {
         seed("A", entry(1, "a"));
-        seed("B", entry(1, "a"), entry(2, "y")); // B led term 2 and reached nobody
+        seed("B", entry(1, "a"), entry(2, "y")); // B led term 2, but its entry reached no other node
         seed("C", entry(1, "a"));
         startThree();
         a.lead(3);
@@ -219,14 +219,14 @@ class StockProtocolControlTest {
         exchange(a, c);
         assertThat(a.applied).containsExactly("a", "x");
 
-        // A read: the leader sends everybody a request without entries.
+        // For a read, the leader sends all followers a request without entries.
         CompletableFuture<byte[]> read = a.get();
         assertThat(read).isNotDone();
         exchange(a, b);
         assertThat(b.applied).containsExactly("a", "y");
         assertThat(b.raft.commitIndex()).isEqualTo(2);
 
-        // Nothing repairs it: the leader takes B for up to date.
+        // The divergence is never repaired, because the leader considers B up to date.
         a.raft.flushCommitTable();
         assertThat(a.take()).noneMatch(m -> b.address.equals(m.dest()));
         assertThat(command(at(b, 2))).isEqualTo("y");
@@ -235,19 +235,20 @@ class StockProtocolControlTest {
     @Test
     void aFollowerAcknowledgesEntriesThatTheLeaderHasNotSentIt() throws Exception {
         seed("A", entry(1, "a"), entry(2, "b"));
-        seed("B", entry(1, "a"), entry(2, "b"), entry(2, "y")); // B led term 2, and its last entry reached nobody
+        // B led term 2, but its last entry reached no other node.
+        seed("B", entry(1, "a"), entry(2, "b"), entry(2, "y"));
         seed("C", entry(1, "a"), entry(2, "b"));
         startThree();
         a.lead(3);
         a.raft.flushCommitTable(); // sends entry 2, the last one
         List<Message> resent = a.take();
         CompletableFuture<byte[]> write = a.set("x");
-        a.take(); // on its way when A crashes
+        a.take(); // in flight when A crashes
 
         resent.forEach(b::receive);
         b.take().forEach(a::receive);
 
-        // Only A has it.
+        // The write is acknowledged although only A has it.
         assertThat(text(write)).isEqualTo("a,b,x");
         assertThat(command(at(b, 3))).isEqualTo("y");
         assertThat(c.raft.log().lastAppended()).isEqualTo(2);
@@ -264,10 +265,10 @@ class StockProtocolControlTest {
         a.raft.flushCommitTable();
         exchange(a, b);
         CompletableFuture<byte[]> write = a.set("x");
-        a.take(); // the multicast is late
+        a.take(); // the multicast is delayed
         assertThat(write).isNotDone();
 
-        // The leader sends entries 1 to 3. Then it tells B what is committed.
+        // The leader sends entries 1 to 3, and then sends B its commit index.
         a.raft.flushCommitTable();
         exchange(a, b);
         assertThat(text(write)).isEqualTo("a,b,x");
@@ -294,27 +295,27 @@ class StockProtocolControlTest {
         toB.forEach(b::receive);
         a.take().forEach(c::receive);
         b.take().forEach(c::receive);
-        assertThat(text(write)).isEqualTo("one"); // three of five have it
+        assertThat(text(write)).isEqualTo("one"); // three of five nodes have the entry
 
-        // A leads with the votes of D and E, which have nothing. It has two entries after the first one.
+        // A wins with the votes of D and E, whose logs are empty. A then appends two more entries.
         a.lead(2);
         a.submit("three");
-        a.take(); // has not reached B
+        a.take(); // B does not receive this entry
         a.submit("four");
         a.take().forEach(b::receive);
         assertThat(command(at(a, 1))).isEqualTo("one");
-        assertThat(b.raft.log().lastAppended()).isZero(); // two of five have it
+        assertThat(b.raft.log().lastAppended()).isZero(); // only two of five nodes have the entry
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX) // has /dev/full
+    @EnabledOnOs(OS.LINUX) // needs /dev/full
     void aFullDiskIsAcknowledgedAndCommitted() throws Exception {
         a = start("A");
         b = startOnAFullDisk("B");
         c = startOnAFullDisk("C");
         view(a, b, c);
         a.lead(1);
-        String big = "-".repeat(5_000); // without room after it, so that it is the write that fails
+        String big = "-".repeat(5_000); // The entry is too large for preallocation, so the write itself fails.
         CompletableFuture<byte[]> write = a.set(big);
         exchange(a, b);
         assertThat(text(write)).isEqualTo(big);
@@ -349,8 +350,8 @@ class StockProtocolControlTest {
         a.submit("two");
         exchange(a, c);
         a.raft.snapshotNow();
-        // B has no entry 1, and the leader no longer has it. At the second interval the first snapshot is not yet
-        // answered.
+        // B lacks entry 1, which the leader has truncated. The second resend happens before B has acknowledged the
+        // first snapshot.
         a.raft.flushCommitTable();
         a.raft.flushCommitTable();
         List<Message> snapshots = a.take().stream()
@@ -379,7 +380,7 @@ class StockProtocolControlTest {
         b.receive(voteRequest(c, 5));
         assertThat(votes(b.take(), b, c)).isEmpty();
 
-        // A leads term 5, and sends what it has of term 1.
+        // A leads term 5 and sends an entry of term 1.
         b.receive(append(a, 5, 0, 0, 0, entry(1, "old")));
         assertThat(b.raft.currentTerm()).isEqualTo(5);
         assertThat(b.raft.log().currentTerm()).isEqualTo(1);
@@ -399,7 +400,7 @@ class StockProtocolControlTest {
         a.election.voteTimeout(50);
         b.election.voteTimeout(50);
 
-        // First round of A: B votes in term 1, but its answer is late.
+        // In A's first election attempt, B votes in term 1, but its reply is delayed.
         List<Message> late = new ArrayList<>();
         a.onVoteRequest = () -> {
             List<Message> request = a.take();
@@ -412,7 +413,7 @@ class StockProtocolControlTest {
         assertThat(a.raft.leader()).isNull();
         assertThat(late).hasSize(1);
 
-        // Second round, term 2: the answer to the first one arrives, and nobody else is reached.
+        // In the second attempt, for term 2, B's delayed vote arrives and no other node is reached.
         a.onVoteRequest = () -> {
             a.take().forEach(a::receive);
             a.take().forEach(a::receive);
@@ -465,7 +466,7 @@ class StockProtocolControlTest {
         exchange(a, c);
         a.raft.snapshotNow();
         a.raft.flushCommitTable();
-        exchange(a, b); // the snapshot
+        exchange(a, b); // delivers the snapshot
         CompletableFuture<byte[]> write = a.set("three");
         exchange(a, b);
         assertThat(text(write)).isEqualTo("one,two,three");
@@ -475,7 +476,7 @@ class StockProtocolControlTest {
         StockNode again = start("B");
         assertThat(again.raft.log().lastAppended()).isZero();
 
-        // A crashes. B and C vote: C's log, without the write, is the better one.
+        // A crashes, and B and C vote. C's log is more up to date, although it lacks the write.
         c.receive(voteRequest(again, 2));
         VoteResponse vote = votes(c.take(), c, again).get(0);
         assertThat(vote.toString()).contains("last_log_index=2");
@@ -492,15 +493,16 @@ class StockProtocolControlTest {
         }
         Path entries = StockNode.logOf(directory, "B").resolve("entries.raft");
         try (RandomAccessFile file = new RandomAccessFile(entries.toFile(), "rw")) {
-            file.setLength(StockLogControlTest.HEADER
-                    + "one".length()); // what a power loss leaves of a file that was not forced to disk
+            file.setLength(
+                    StockLogControlTest.HEADER + "one".length()); // Simulates a power loss before the file was synced.
         }
         a = start("A");
         b = start("B");
         assertThat(b.applied).containsExactly("one");
         assertThat(b.raft.commitIndex()).isEqualTo(3);
 
-        // It asks for what it lacks, answers that it is well, and asks again: the leader has nothing else to send.
+        // B requests the missing entries, reports success without storing them, and requests them again. The leader has
+        // nothing else to send.
         for (int i = 0; i < 3; i++) {
             b.receive(append(a, 1, 3, 1, 3, entry(1, "four")));
             assertThat(result(b.take(), b)).startsWith("false (FAIL_ENTRY_NOT_FOUND), index=1");
@@ -520,7 +522,7 @@ class StockProtocolControlTest {
         a.lead(1);
         CompletableFuture<byte[]> write = a.set("sent");
         a.take().forEach(b::receive);
-        a.raft.setLeaderAndTerm(null); // what ELECTION does when the view has no majority
+        a.raft.setLeaderAndTerm(null); // ELECTION does this when the view has no majority.
         assertThat(write).isCompletedExceptionally();
         assertThatThrownBy(write::join).hasRootCauseInstanceOf(IllegalStateException.class);
         assertThatThrownBy(write::join).hasRootCauseMessage(messageOf(() -> a.submit("never sent")));

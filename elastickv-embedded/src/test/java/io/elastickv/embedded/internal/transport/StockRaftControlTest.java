@@ -30,16 +30,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The stock protocol shows hazard B1 of docs/jgroups-raft-findings.md over real channels. This is why ShardRaft does
- * not use it; and it proves that a test of this kind would catch the same fault in ours. If a new release of
- * jgroups-raft fails this test, the finding is to be looked at again.
+ * Reproduces over real channels the finding in docs/jgroups-raft-findings.md that an isolated jgroups-raft leader
+ * commits a write when it serves a read. This is why ShardRaft does not use jgroups-raft's consensus. The test also
+ * shows that a test of this kind would detect the same fault in Elastickv's Raft. If this test fails with a new release
+ * of jgroups-raft, review the finding.
  */
 @Timeout(60)
 class StockRaftControlTest {
     private final List<JChannel> channels = new ArrayList<>();
     private final List<RaftHandle> handles = new ArrayList<>();
 
-    /** Remembers the last command; a query answers it. */
+    /** A state machine that stores the last command. The command "get" returns it. */
     private static final class Register implements StateMachine {
         private String value = "";
 
@@ -117,7 +118,7 @@ class StockRaftControlTest {
         await().during(Duration.ofMillis(500)).atMost(Duration.ofSeconds(5)).until(() -> !write.isDone());
         CompletableFuture<byte[]> read = leader.getAsync("get".getBytes(UTF_8), 0, 3);
 
-        // A correct leader answers neither: it reaches no majority.
+        // A correct leader answers neither request, because it cannot reach a majority.
         assertThat(read.get(10, TimeUnit.SECONDS)).isEqualTo("lost".getBytes(UTF_8));
         assertThat(write.get(10, TimeUnit.SECONDS)).isEqualTo("lost".getBytes(UTF_8));
         for (RaftHandle other : handles) {

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A channel with a listener that remembers what it heard. */
+/** A channel with a listener that records all events and messages. */
 final class TestNode implements ChannelListener, AutoCloseable {
     private static final AtomicLong INCARNATIONS = new AtomicLong(System.currentTimeMillis());
 
@@ -32,7 +32,7 @@ final class TestNode implements ChannelListener, AutoCloseable {
         void message(String from, int group, ByteBuffer payload);
     }
 
-    /** Reads and writes the wires; null if the node has none, as those of the first release. */
+    /** Serves the fast connections. Null for a node without fast connections, like a node of the first release. */
     private final LoopThread loop;
 
     TestNode(ChannelConfig config) {
@@ -62,7 +62,7 @@ final class TestNode implements ChannelListener, AutoCloseable {
                 .seeds(seeds);
     }
 
-    /** Free ports of the loopback interface. */
+    /** Returns loopback addresses with free ports. */
     static List<PeerAddress> addresses(int count) {
         return FreePorts.choose(count).stream()
                 .map(port -> new PeerAddress("127.0.0.1", port))
@@ -73,7 +73,7 @@ final class TestNode implements ChannelListener, AutoCloseable {
         return callAsync(peer, method, payload, TimeUnit.SECONDS.toNanos(10)).get(15, TimeUnit.SECONDS);
     }
 
-    /** Fails with {@link CallFailed}. */
+    /** Sends an RPC. If the RPC fails, the returned future fails with {@link CallFailed}. */
     CompletableFuture<byte[]> callAsync(String peer, int method, byte[] payload, long timeoutNanos) {
         FutureCallback callback = new FutureCallback();
         channel.rpc().call(peer, method, payload, timeoutNanos, callback);

@@ -9,8 +9,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Measures calls and group messages between two channels of one JVM over loopback. A main, not a test: {@code [seconds
- * per measurement]}. CPU is that of the whole process, both sides and the generator.
+ * Benchmarks RPCs and group messages between two channels in one JVM over loopback. This is a program, not a test; its
+ * optional argument is the number of seconds per measurement. The reported CPU time is that of the whole process,
+ * including both channels and the load generator.
  */
 final class TransportFigures {
     private static final int ECHO = 1;

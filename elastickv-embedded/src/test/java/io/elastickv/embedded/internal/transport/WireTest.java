@@ -26,14 +26,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The connections that event loops read and write themselves. That all else works over them as well, the other tests
- * show.
+ * Tests the behavior that is specific to fast connections. The other transport tests also run over fast connections.
  */
 @Timeout(60)
 final class WireTest {
     private static final int ECHO = 1;
     private static final int SILENT = 2;
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     private final List<TestNode> nodes = new ArrayList<>();
 
@@ -60,7 +59,7 @@ final class WireTest {
         List<PeerAddress> addresses = TestNode.addresses(2);
         start("n1", addresses.get(0), addresses.get(0), true);
         start("n2", addresses.get(1), addresses.get(0), secondIsWired);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> nodes.get(0).channel.isConnected("n2")
                         && nodes.get(1).channel.isConnected("n1"));
     }
@@ -71,7 +70,7 @@ final class WireTest {
     }
 
     private void awaitWires() {
-        await().atMost(PATIENCE).until(() -> wired(nodes.get(0), "n2") && wired(nodes.get(1), "n1"));
+        await().atMost(TIMEOUT).until(() -> wired(nodes.get(0), "n2") && wired(nodes.get(1), "n1"));
     }
 
     @Test
@@ -88,7 +87,7 @@ final class WireTest {
             nodes.get(0).channel.flush();
         }
 
-        await().atMost(PATIENCE).until(() -> second.groupCount.get() == 100);
+        await().atMost(TIMEOUT).until(() -> second.groupCount.get() == 100);
         assertThat(threads).containsExactly("test-loop");
     }
 
@@ -100,7 +99,7 @@ final class WireTest {
         nodes.get(0).call("n2", ECHO, new byte[1_000]);
         assertThat(sender.saturatedNanos()).isZero();
 
-        // Large items are read by a thread of their own: the peer still answers pings while that one stands.
+        // A separate thread reads large items, so the peer still answers pings while that thread is blocked.
         CompletableFuture<Void> reading = new CompletableFuture<>();
         nodes.get(1).hook = (from, group, payload) -> reading.join();
         try {
@@ -109,19 +108,19 @@ final class WireTest {
                 sender.sendGroup("n2", i, large);
             }
             sender.flush();
-            await().atMost(PATIENCE).until(() -> sender.saturatedNanos() > 300_000_000L);
+            await().atMost(TIMEOUT).until(() -> sender.saturatedNanos() > 300_000_000L);
         } finally {
             reading.complete(null);
         }
     }
 
     @Test
-    void aPeerOfTheFirstReleaseIsSpokenToOverTheConnectionOfJGroups() throws Exception {
+    void aPeerOfTheFirstReleaseIsReachedOverTheBulkConnection() throws Exception {
         startTwo(false);
         byte[] word = "word".getBytes(UTF_8);
         Link link = nodes.get(0).channel.linkTo("n2");
         assertThat(link).isNotNull();
-        await().atMost(PATIENCE).until(link.wireAttempts::haveFailed);
+        await().atMost(TIMEOUT).until(link.wireAttempts::haveFailed);
 
         assertThat(link.hasWire()).isFalse();
         assertThat(nodes.get(0).call("n2", ECHO, word)).isEqualTo(word);
@@ -129,18 +128,18 @@ final class WireTest {
     }
 
     @Test
-    void aWireThatBreaksEndsItsCallsAndIsReplaced() throws Exception {
+    void aBrokenFastConnectionFailsItsCallsAndIsReplaced() throws Exception {
         startTwo(true);
         awaitWires();
         CompletableFuture<byte[]> call = nodes.get(0)
                 .callAsync("n2", SILENT, new byte[1], Duration.ofSeconds(30).toNanos());
         Link link = nodes.get(0).channel.linkTo("n2");
-        await().atMost(PATIENCE).until(link.outbox::isEmpty);
+        await().atMost(TIMEOUT).until(link.outbox::isEmpty);
 
         link.disconnect();
 
         assertThat(call)
-                .failsWithin(PATIENCE)
+                .failsWithin(TIMEOUT)
                 .withThrowableOfType(ExecutionException.class)
                 .withMessageContaining("NO_ANSWER");
         awaitWires();
@@ -149,7 +148,7 @@ final class WireTest {
     }
 
     @Test
-    void whatIsNoFrameEndsOnlyItsOwnConnection() throws Exception {
+    void invalidBytesCloseOnlyTheirOwnConnection() throws Exception {
         startTwo(true);
         awaitWires();
         PeerAddress address = nodes.get(0).channel.localAddress();
@@ -164,7 +163,7 @@ final class WireTest {
         assertThat(nodes.get(1).call("n1", ECHO, new byte[] {7})).containsExactly(7);
     }
 
-    /** Says what a node of the release with that version of the greeting would. */
+    /** Connects and sends the greeting for the given version of the fast connection protocol. */
     private static Socket greet(PeerAddress address, int version) throws IOException {
         Announcement self = new Announcement(
                 ClusterVersion.CURRENT,
@@ -176,7 +175,7 @@ final class WireTest {
         Socket socket = new Handshakes(() -> self, null, 1_000)
                 .connect(new InetSocketAddress(address.host(), address.port()))
                 .socket();
-        socket.setSoTimeout((int) PATIENCE.toMillis());
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         out.write("ekvw".getBytes(UTF_8));

@@ -42,9 +42,9 @@ final class WiresTest {
                 (proxy, method, arguments) -> answers.to(method.getName())));
     }
 
-    /** The failure detector asks for the wire: it has to go on with the other peers, and to ask again. */
+    /** The failure detector requests the fast connection. It must continue with the other peers and retry later. */
     @Test
-    void aThreadThatCannotBeMadeOnlyDelaysTheWire() throws Exception {
+    void failingToStartAThreadOnlyDelaysTheFastConnection() throws Exception {
         Wires wires = new Wires(context, new LinkTable(context));
         Link link = new Link(new IpAddress("127.0.0.1", 40_000), false, context);
         link.reachable = true;

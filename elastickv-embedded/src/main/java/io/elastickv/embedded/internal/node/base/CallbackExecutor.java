@@ -25,7 +25,7 @@ final class CallbackExecutor implements Executor {
     private final Executor chosen;
     private final Executor own;
     /** The tasks that were submitted but have not started. */
-    private final Set<Handed> waiting = ConcurrentHashMap.newKeySet();
+    private final Set<OneShotTask> waiting = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean warned = new AtomicBoolean();
 
@@ -42,12 +42,12 @@ final class CallbackExecutor implements Executor {
     }
 
     /** A task that runs only once, on whichever thread starts it first. */
-    private final class Handed implements Runnable {
+    private final class OneShotTask implements Runnable {
 
         private final Runnable task;
         private final AtomicBoolean begun = new AtomicBoolean();
 
-        Handed(Runnable task) {
+        OneShotTask(Runnable task) {
             this.task = task;
         }
 
@@ -62,19 +62,19 @@ final class CallbackExecutor implements Executor {
 
     @Override
     public void execute(Runnable task) {
-        Handed handed = new Handed(task);
-        waiting.add(handed);
+        OneShotTask once = new OneShotTask(task);
+        waiting.add(once);
         try {
-            own.execute(() -> handOver(handed));
+            own.execute(() -> handOver(once));
         } catch (RuntimeException | Error none) {
-            waiting.remove(handed);
+            waiting.remove(once);
             throw none; // No thread could be started. The caller submits the task again.
         }
     }
 
-    private void handOver(Handed handed) {
+    private void handOver(OneShotTask once) {
         try {
-            chosen.execute(handed);
+            chosen.execute(once);
         } catch (RuntimeException | Error e) {
             if (!warned.getAndSet(true)) {
                 LOG.warn(
@@ -83,14 +83,14 @@ final class CallbackExecutor implements Executor {
                         node,
                         e);
             }
-            handed.run();
+            once.run();
         }
     }
 
     /** Runs the tasks that the application's executor dropped when it terminated. Must be called periodically. */
     void help() {
         if (!waiting.isEmpty() && chosen instanceof ExecutorService service && service.isTerminated()) {
-            for (Handed dropped : waiting) {
+            for (OneShotTask dropped : waiting) {
                 own.execute(dropped);
             }
         }

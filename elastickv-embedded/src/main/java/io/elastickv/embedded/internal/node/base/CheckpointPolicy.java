@@ -26,18 +26,18 @@ public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLim
 
     public CheckpointPolicy {
         if (minimumBytes < 1 || logLimitBytes < 1) {
-            throw new IllegalArgumentException(
-                    "minimumBytes = " + minimumBytes + ", logLimitBytes = " + logLimitBytes + ": both must be positive");
+            throw new IllegalArgumentException("minimumBytes = " + minimumBytes + ", logLimitBytes = " + logLimitBytes
+                    + ": both must be positive");
         }
         if (!(stateRatio >= 0) || retained < 2) {
-            throw new IllegalArgumentException(
-                    "stateRatio = " + stateRatio + ", retained = " + retained + ": stateRatio must be at least 0 and retained must be at least 2");
+            throw new IllegalArgumentException("stateRatio = " + stateRatio + ", retained = " + retained
+                    + ": stateRatio must be at least 0 and retained must be at least 2");
         }
     }
 
     /**
-     * Returns the number of log bytes after which a checkpoint is due, for a group whose newest checkpoint has {@code
-     * stateBytes} bytes.
+     * Returns the number of log bytes after which a checkpoint is due, for a group whose newest checkpoint has
+     * {@code stateBytes} bytes.
      */
     public long dueBytes(long stateBytes) {
         return Math.max(minimumBytes, (long) (stateRatio * stateBytes));

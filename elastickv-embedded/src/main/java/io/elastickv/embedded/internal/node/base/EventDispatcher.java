@@ -79,7 +79,7 @@ public final class EventDispatcher {
                     try {
                         event.accept(listener);
                     } catch (RuntimeException | Error e) {
-                        LOG.error("a cluster listener failed with an exception; it stays registered and receives later events", e);
+                        LOG.error("a cluster listener failed with an exception; the listener stays registered", e);
                     }
                 }
             }

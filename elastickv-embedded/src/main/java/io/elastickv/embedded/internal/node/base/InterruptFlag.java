@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.node.base;
 import java.nio.channels.ClosedByInterruptException;
 
 /**
- * Clears the current thread's interrupt flag for work that must run to completion, and restores the flag on {@link
- * #close}. With the flag set, a file channel closes itself when it is used and waits end immediately. Some libraries
- * also clear the flag, which would lose the interrupt.
+ * Clears the current thread's interrupt flag for work that must run to completion, and restores the flag on
+ * {@link #close}. With the flag set, a file channel closes itself when it is used and waits end immediately. Some
+ * libraries also clear the flag, which would lose the interrupt.
  */
 public final class InterruptFlag implements AutoCloseable {
 

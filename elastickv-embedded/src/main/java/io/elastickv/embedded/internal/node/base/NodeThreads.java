@@ -29,8 +29,8 @@ public final class NodeThreads implements AutoCloseable {
     private final ExecutorService background;
     private final ExecutorService serving;
     private final ScheduledExecutorService placement;
-    private final ExecutorService acting;
-    private final ExecutorService births;
+    private final ExecutorService driverRequests;
+    private final ExecutorService splits;
     private final PeriodicTasks periodic;
 
     /** Creates the pools. {@code idle} returns whether all shards of the node are quiescent. */
@@ -48,8 +48,8 @@ public final class NodeThreads implements AutoCloseable {
         ScheduledThreadPoolExecutor driving = new ScheduledThreadPoolExecutor(1, named(node, "placement"));
         driving.setContinueExistingPeriodicTasksAfterShutdownPolicy(false);
         this.placement = driving;
-        this.acting = pool(node, "acting", 8);
-        this.births = pool(node, "births", 1);
+        this.driverRequests = pool(node, "driver", 8);
+        this.splits = pool(node, "split", 1);
         // A callback may block for a long time, so each batch gets its own thread. Normally one or two are in use. A
         // task submitted after shutdown also gets a thread, because a caller may be waiting for the task.
         ThreadFactory calling = named(node, "callback");
@@ -96,7 +96,7 @@ public final class NodeThreads implements AutoCloseable {
 
     /** Returns the executor that creates the child replicas after splits, one at a time. */
     public Executor births() {
-        return task -> births.execute(guarded(task));
+        return task -> splits.execute(guarded(task));
     }
 
     /** Returns the executor that runs the placement driver while this node leads the catalog. */
@@ -106,7 +106,7 @@ public final class NodeThreads implements AutoCloseable {
 
     /** Returns the executor that sends the placement driver's requests to groups. Its tasks may block for a second. */
     public ExecutorService acting() {
-        return acting;
+        return driverRequests;
     }
 
     /** Returns the executor that completes futures and calls listeners. It never rejects a task. */
@@ -194,8 +194,8 @@ public final class NodeThreads implements AutoCloseable {
         background.shutdownNow();
         serving.shutdownNow();
         placement.shutdownNow();
-        acting.shutdownNow();
-        births.shutdown();
+        driverRequests.shutdownNow();
+        splits.shutdown();
         readers.shutdown();
         callbacks.shutdown();
         try {
@@ -203,9 +203,9 @@ public final class NodeThreads implements AutoCloseable {
             readers.awaitTermination(2, TimeUnit.SECONDS);
             control.awaitTermination(1, TimeUnit.SECONDS);
             serving.awaitTermination(1, TimeUnit.SECONDS);
-            births.awaitTermination(5, TimeUnit.SECONDS);
+            splits.awaitTermination(5, TimeUnit.SECONDS);
             if (!background.awaitTermination(10, TimeUnit.SECONDS)) {
-                LOG.warn("a checkpoint is still being written or read after 10 s; the node closes without waiting for it");
+                LOG.warn("a checkpoint is still being written or read after 10 s; the node closes anyway");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

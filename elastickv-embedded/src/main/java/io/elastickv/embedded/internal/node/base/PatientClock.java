@@ -13,16 +13,16 @@ public final class PatientClock implements LongSupplier {
     /** A forward jump of at most this size is accepted immediately. */
     private static final long JUMP_MILLIS = 60_000;
 
-    private static final long PATIENCE_MILLIS = 10_000;
+    private static final long CONFIRM_MILLIS = 10_000;
 
     /** How far the wall clock may drift before its offset from the monotonic clock is recorded again. */
     private static final long DRIFT_MILLIS = 1_000;
 
     private final LongSupplier wallMillis;
     private final LongSupplier steady;
-    private volatile long believedAhead;
+    private volatile long acceptedOffset;
     /** The monotonic time at which a jump that is not yet accepted was first seen, or negative if there is none. */
-    private volatile long doubtedSince = -1;
+    private volatile long jumpSeenAt = -1;
 
     /**
      * Creates a clock that accepts the current wall clock time.
@@ -33,29 +33,29 @@ public final class PatientClock implements LongSupplier {
     public PatientClock(LongSupplier wallMillis, LongSupplier steady) {
         this.wallMillis = wallMillis;
         this.steady = steady;
-        this.believedAhead = wallMillis.getAsLong() - steady.getAsLong();
+        this.acceptedOffset = wallMillis.getAsLong() - steady.getAsLong();
     }
 
     @Override
     public long getAsLong() {
         long wall = wallMillis.getAsLong();
         long now = steady.getAsLong();
-        boolean isAsBefore = doubtedSince < 0 && Math.abs(wall - now - believedAhead) <= DRIFT_MILLIS;
-        return isAsBefore ? wall : judge(wall, now);
+        boolean isAsBefore = jumpSeenAt < 0 && Math.abs(wall - now - acceptedOffset) <= DRIFT_MILLIS;
+        return isAsBefore ? wall : checkJump(wall, now);
     }
 
-    private synchronized long judge(long wall, long now) {
+    private synchronized long checkJump(long wall, long now) {
         long ahead = wall - now;
-        if (ahead - believedAhead > JUMP_MILLIS) {
-            if (doubtedSince < 0) {
-                doubtedSince = now;
+        if (ahead - acceptedOffset > JUMP_MILLIS) {
+            if (jumpSeenAt < 0) {
+                jumpSeenAt = now;
             }
-            if (now - doubtedSince < PATIENCE_MILLIS) {
-                return now + believedAhead;
+            if (now - jumpSeenAt < CONFIRM_MILLIS) {
+                return now + acceptedOffset;
             }
         }
-        believedAhead = ahead;
-        doubtedSince = -1;
+        acceptedOffset = ahead;
+        jumpSeenAt = -1;
         return wall;
     }
 }

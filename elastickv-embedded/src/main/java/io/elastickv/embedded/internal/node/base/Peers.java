@@ -39,7 +39,7 @@ public final class Peers {
         layout = formed;
         for (String node : List.copyOf(sinceMillis.keySet())) {
             if (!isUp(node)) {
-                forgetStranger(node);
+                forgetNonMember(node);
             }
         }
     }
@@ -48,7 +48,7 @@ public final class Peers {
      * Forgets a disconnected node unless it is a member. Storage-less clients come and go, each with a unique name, so
      * remembering them would leak memory.
      */
-    private void forgetStranger(String node) {
+    private void forgetNonMember(String node) {
         ClusterLayout known = layout;
         if (known == null || known.member(node).isEmpty()) {
             statuses.remove(node);
@@ -68,7 +68,7 @@ public final class Peers {
         }
         boolean was = reachable.remove(node);
         liveDirectories.remove(node);
-        forgetStranger(node);
+        forgetNonMember(node);
         return was;
     }
 

@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
  * each group's log as far as the group's checkpoints allow. Groups are chosen in this order:
  *
  * <ol>
- * <li>a group for which a checkpoint was requested;
- * <li>a group that pins the oldest part of the log, if the log is too large;
- * <li>the group that has logged the most relative to the size of its state.
+ *   <li>a group for which a checkpoint was requested;
+ *   <li>a group that pins the oldest part of the log, if the log is too large;
+ *   <li>the group that has logged the most relative to the size of its state.
  * </ol>
  *
  * <p>{@link #poll} must be called about every 100 ms, by one thread at a time. Any thread may call {@link #request}.
@@ -286,7 +286,7 @@ public final class Checkpointer {
         }
         if (cause != null && !closed && !group.status().failed() && groups.get().contains(group)) {
             LOG.warn(
-                    "{}: writing a checkpoint failed and is retried in {} s; the log grows until a checkpoint succeeds: {}",
+                    "{}: writing a checkpoint failed and is retried in {} s; the log grows until then: {}",
                     GroupName.of(group.groupId()),
                     delayNanos / 1_000_000_000L,
                     cause.getMessage() == null ? cause.toString() : cause.getMessage(),

@@ -95,7 +95,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     }
 
     /** Records that the replica has a durable, readable checkpoint. */
-    public void hasSoundOne() {
+    public void markSound() {
         sound = true;
     }
 
@@ -112,7 +112,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             // A replica that restarts from this checkpoint would not replay the split, so it could not recreate the
             // children.
             throw new IllegalStateException(GroupName.of(group)
-                    + ": cannot write a checkpoint until the shards that were split off are durable: " + machine.unsafeChildren());
+                    + ": cannot write a checkpoint until the shards that were split off are durable: "
+                    + machine.unsafeChildren());
         }
         StateCapture held = machine.beginCapture();
         if (held.index() != index) {
@@ -144,7 +145,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             boolean done = false;
             try {
                 CheckpointManifest manifest = directory.write(held, term, configuration.encode(), pace.begin());
-                hasSoundOne();
+                markSound();
                 directory.retain(retained);
                 done = true;
                 figures.wrote(manifest.totalBytes());
@@ -196,11 +197,12 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         };
         if (!machine.unsafeChildren().isEmpty()) {
             told.failed(new IllegalStateException(
-                    "cannot fetch a snapshot until the shards that were split off are durable: " + machine.unsafeChildren()));
+                    "cannot fetch a snapshot until the shards that were split off are durable: "
+                            + machine.unsafeChildren()));
             return;
         }
         SnapshotFetch current = fetch;
-        if (current != null && current.goOn(node, leastIndex, told)) {
+        if (current != null && current.resumeFrom(node, leastIndex, told)) {
             return;
         }
         cancelFetch();
@@ -238,7 +240,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         @Override
         public void install() {
             machine.install(state, this::later);
-            hasSoundOne();
+            markSound();
             figures.installed(state.manifest().totalBytes());
             later(this::retain);
         }
@@ -258,7 +260,10 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             } catch (ClosedByInterruptException e) {
                 LOG.debug("the node is closing", e); // The old checkpoints are deleted next time.
             } catch (IOException e) {
-                LOG.warn("{}: old checkpoints could not be deleted; deletion is retried after the next checkpoint: {}", GroupName.of(group), e.toString());
+                LOG.warn(
+                        "{}: old checkpoints could not be deleted; deletion is retried after the next checkpoint: {}",
+                        GroupName.of(group),
+                        e.toString());
             }
         }
 
@@ -319,7 +324,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     @Override
     public void close() {
         if (!background.close(CLOSE_NANOS)) {
-            LOG.warn("{}: a checkpoint is still being written; the replica closes without waiting for it", GroupName.of(group));
+            LOG.warn(
+                    "{}: a checkpoint is still being written; the replica closes without waiting for it",
+                    GroupName.of(group));
         }
     }
 }

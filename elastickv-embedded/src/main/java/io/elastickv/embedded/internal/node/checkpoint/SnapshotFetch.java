@@ -30,13 +30,13 @@ import org.slf4j.LoggerFactory;
 final class SnapshotFetch {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetch.class);
-    private static final int WINDOW_PIECES = 4;
+    private static final int WINDOW_CHUNKS = 4;
     private static final long OPEN_TIMEOUT_NANOS = 5_000_000_000L;
     private static final long READ_TIMEOUT_NANOS = 10_000_000_000L;
     private static final long CLOSE_TIMEOUT_NANOS = 1_000_000_000L;
     private static final long LATER_NANOS = 100_000_000L;
     private static final long REOPEN_NANOS = 200_000_000L;
-    private static final long GIVE_UP_NANOS = 20_000_000_000L;
+    private static final long ABORT_NANOS = 20_000_000_000L;
     private static final int MOST_DAMAGED = 3;
 
     private final SnapshotFetcher host;
@@ -57,7 +57,7 @@ final class SnapshotFetch {
     private int opening;
 
     private @Nullable Piece last;
-    private int onTheWay;
+    private int inFlight;
     private boolean incomplete;
     private long progressNanos;
     private int damaged;
@@ -104,7 +104,7 @@ final class SnapshotFetch {
      *
      * @return false if the transfer has ended or its snapshot is too old
      */
-    boolean goOn(String node, long newLeastIndex, SnapshotFetcher.Callback newCallback) {
+    boolean resumeFrom(String node, long newLeastIndex, SnapshotFetcher.Callback newCallback) {
         SnapshotFetcher.Callback old;
         synchronized (this) {
             old = callback;
@@ -164,7 +164,7 @@ final class SnapshotFetch {
         if (status == SnapshotProtocol.LATER) {
             host.timer.after(LATER_NANOS, this::openAgain);
             synchronized (this) {
-                if (host.nanos.getAsLong() - progressNanos < GIVE_UP_NANOS) {
+                if (host.nanos.getAsLong() - progressNanos < ABORT_NANOS) {
                     return;
                 }
             }
@@ -197,7 +197,7 @@ final class SnapshotFetch {
      * if it has made no progress for too long.
      */
     private void reopen(int number, String problem) {
-        boolean giveUp;
+        boolean abort;
         synchronized (this) {
             if (callback == null || number != opening) {
                 return;
@@ -207,9 +207,9 @@ final class SnapshotFetch {
                 source = alternative;
                 alternative = null;
             }
-            giveUp = host.nanos.getAsLong() - progressNanos >= GIVE_UP_NANOS;
+            abort = host.nanos.getAsLong() - progressNanos >= ABORT_NANOS;
         }
-        if (giveUp) {
+        if (abort) {
             end(null, new IOException(problem));
         } else {
             LOG.debug("{}: the snapshot transfer was interrupted and will resume: {}", GroupName.of(group), problem);
@@ -225,9 +225,9 @@ final class SnapshotFetch {
             StagedCheckpoint earlier;
             synchronized (this) {
                 if (what.group() != group || what.index() < leastIndex) {
-                    throw new IOException(
-                            "received a snapshot of " + GroupName.of(what.group()) + " as of entry " + what.index()
-                                    + ", but requested " + GroupName.of(group) + " as of entry " + leastIndex + " or later");
+                    throw new IOException("received a snapshot of " + GroupName.of(what.group()) + " as of entry "
+                            + what.index() + ", but requested " + GroupName.of(group) + " as of entry " + leastIndex
+                            + " or later");
                 }
                 if (callback == null || number != opening) {
                     return;
@@ -236,7 +236,7 @@ final class SnapshotFetch {
                 staged = coming;
                 lease = newLease;
                 last = null;
-                onTheWay = 0;
+                inFlight = 0;
                 incomplete = false;
                 progressNanos = host.nanos.getAsLong();
             }
@@ -263,12 +263,12 @@ final class SnapshotFetch {
                 return;
             }
             Piece next;
-            while (onTheWay < WINDOW_PIECES && (next = coming.nextMissing(last)) != null) {
+            while (inFlight < WINDOW_CHUNKS && (next = coming.nextMissing(last)) != null) {
                 last = next;
-                onTheWay++;
+                inFlight++;
                 pieces.add(next);
             }
-            if (pieces.isEmpty() && onTheWay == 0) {
+            if (pieces.isEmpty() && inFlight == 0) {
                 complete = !incomplete;
                 incomplete = true; // Ensures that only one thread completes the transfer.
             }
@@ -323,7 +323,7 @@ final class SnapshotFetch {
             if (number != opening) {
                 return;
             }
-            onTheWay--;
+            inFlight--;
             progressNanos = host.nanos.getAsLong();
         }
         ask(number);
@@ -440,7 +440,10 @@ final class SnapshotFetch {
         try {
             rest.abandon();
         } catch (IOException e) {
-            LOG.warn("{}: the files of an aborted snapshot transfer could not be deleted: {}", GroupName.of(group), e.toString());
+            LOG.warn(
+                    "{}: the files of an aborted snapshot transfer could not be deleted: {}",
+                    GroupName.of(group),
+                    e.toString());
         }
     }
 }

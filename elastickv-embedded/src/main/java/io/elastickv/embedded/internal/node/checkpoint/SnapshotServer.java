@@ -161,7 +161,8 @@ public final class SnapshotServer {
     private void read(String from, ByteBuffer payload, Responder responder) {
         SnapshotProtocol.Read read = SnapshotProtocol.Read.decode(payload);
         if (read.length() < 0 || read.length() > MAX_READ_BYTES) {
-            throw new IllegalArgumentException("a snapshot chunk of " + read.length() + " bytes was requested, but the limit is " + MAX_READ_BYTES);
+            throw new IllegalArgumentException("a snapshot chunk of " + read.length()
+                    + " bytes was requested, but the limit is " + MAX_READ_BYTES);
         }
         long waitNanos = pacer.reserve(read.length());
         Runnable answer = () -> run(() -> answerRead(read, responder));
@@ -207,7 +208,7 @@ public final class SnapshotServer {
             lease.checkpoints.readers().loads(lease.id);
             // Retain the log while the reader loads the snapshot, because the reader needs the following entries next.
             lease.endNanos = nanos.getAsLong()
-                    + StateReaders.patienceNanos(lease.hold.manifest().totalBytes());
+                    + StateReaders.allowanceNanos(lease.hold.manifest().totalBytes());
         }
         responder.reply(new byte[0]);
     }

@@ -49,7 +49,7 @@ public final class StateReaders {
     }
 
     /** Returns the time allowance for writing or loading a checkpoint of the given size, in nanoseconds. */
-    static long patienceNanos(long bytes) {
+    static long allowanceNanos(long bytes) {
         return LEAST_NANOS + bytes / BYTES_PER_SECOND * 1_000_000_000L;
     }
 
@@ -127,7 +127,7 @@ public final class StateReaders {
     }
 
     private static String elapsed(long forNanos, long bytes) {
-        long seconds = Math.min(forNanos, patienceNanos(bytes)) / 1_000_000_000L;
+        long seconds = Math.min(forNanos, allowanceNanos(bytes)) / 1_000_000_000L;
         return ", for " + seconds / STEP_SECONDS * STEP_SECONDS + " s";
     }
 }

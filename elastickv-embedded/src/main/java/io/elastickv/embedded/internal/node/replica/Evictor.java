@@ -51,8 +51,8 @@ public final class Evictor {
     private final LongSupplier wallMillis;
     private final LongSupplier nanos;
     private final Set<ShardHost> evicting = ConcurrentHashMap.newKeySet();
-    private final AtomicBoolean looking = new AtomicBoolean();
-    private volatile long restUntilNanos;
+    private final AtomicBoolean scanning = new AtomicBoolean();
+    private volatile long pauseUntilNanos;
 
     /**
      * Creates an evictor, which does nothing until {@link #begin} is called.
@@ -65,7 +65,7 @@ public final class Evictor {
         this.readers = readers;
         this.wallMillis = wallMillis;
         this.nanos = nanos;
-        this.restUntilNanos = nanos.getAsLong();
+        this.pauseUntilNanos = nanos.getAsLong();
     }
 
     /**
@@ -81,24 +81,24 @@ public final class Evictor {
 
     /** Starts a scan for expired keys, unless a scan is in progress or the pause after the last scan has not ended. */
     void poll() {
-        if (nanos.getAsLong() - restUntilNanos < 0) {
+        if (nanos.getAsLong() - pauseUntilNanos < 0) {
             return;
         }
         List<ShardHost> led = shards.stream()
                 .filter(host -> host.group().status().role() == Role.LEADER && !evicting.contains(host))
                 .toList();
-        if (led.isEmpty() || !looking.compareAndSet(false, true)) {
+        if (led.isEmpty() || !scanning.compareAndSet(false, true)) {
             return;
         }
         try {
-            readers.execute(() -> look(led));
+            readers.execute(() -> scan(led));
         } catch (RuntimeException | Error e) {
-            looking.set(false);
+            scanning.set(false);
             throw e;
         }
     }
 
-    private void look(List<ShardHost> led) {
+    private void scan(List<ShardHost> led) {
         long began = nanos.getAsLong();
         boolean behind = false;
         for (ShardHost host : led) {
@@ -113,8 +113,8 @@ public final class Evictor {
             }
         }
         long now = nanos.getAsLong();
-        restUntilNanos = now + Math.min((behind ? 1 : PAUSES) * (now - began), LONGEST_PAUSE_NANOS);
-        looking.set(false);
+        pauseUntilNanos = now + Math.min((behind ? 1 : PAUSES) * (now - began), LONGEST_PAUSE_NANOS);
+        scanning.set(false);
     }
 
     private int evict(ShardHost host) {

@@ -53,10 +53,10 @@ public final class LocalReplicas {
      *
      * @param freeing frees removed replicas, which may have to wait for readers
      * @param opening reads the states of replicas from disk, which may take minutes
-     * @param births creates the child replicas after splits, one at a time; must run no other work, because callers
+     * @param splits creates the child replicas after splits, one at a time; must run no other work, because callers
      *     wait for the children
      */
-    public record Workers(Executor freeing, Executor opening, Executor births) {}
+    public record Workers(Executor freeing, Executor opening, Executor splits) {}
 
     private final String self;
     private final ReplicaRegister register;
@@ -66,9 +66,9 @@ public final class LocalReplicas {
     private final ShardFactory factory;
     private final SplitOffs splitOffs;
     private final RunningReplicas running;
-    private final ReplicaBirths births;
+    private final ChildReplicas children;
     private final ReplicaRemoval removal;
-    private final ReplicaRevival revival;
+    private final ReplicaReopener reopener;
 
     /** The shards whose local replica is to continue as the only member, with the version of the new configuration. */
     private final Map<Integer, Long> alone = new ConcurrentHashMap<>();
@@ -96,18 +96,10 @@ public final class LocalReplicas {
         this.factory = factory;
         this.splitOffs = splitOffs;
         this.removal = new ReplicaRemoval(self, log, factory, workers.freeing());
-        this.revival = new ReplicaRevival(self, log, factory::deleteCheckpoints, workers.opening(), nanos);
+        this.reopener = new ReplicaReopener(self, log, factory::deleteCheckpoints, workers.opening(), nanos);
         this.running = running;
-        this.births = new ReplicaBirths(
-                self,
-                register,
-                hosts,
-                running,
-                factory,
-                splitOffs,
-                requireCheckpoint,
-                workers.births(),
-                this::openAnew);
+        this.children = new ChildReplicas(
+                self, register, hosts, running, factory, splitOffs, requireCheckpoint, workers.splits(), this::reopen);
     }
 
     /**
@@ -133,7 +125,7 @@ public final class LocalReplicas {
             throw e;
         }
         made.forEach(running::recovered);
-        splitOffs.live(births::afterTheLog, this::born, births::leadsTermOf);
+        splitOffs.live(children::afterLogSubmit, this::createChild, children::leadsTermOf);
         return made;
     }
 
@@ -194,8 +186,8 @@ public final class LocalReplicas {
         return register.birth(shard).isSplitOff() && register.isUnwritten(shard) && !factory.hasCheckpoint(shard);
     }
 
-    private synchronized void born(int shard) {
-        births.born(shard);
+    private synchronized void createChild(int shard) {
+        children.createChild(shard);
     }
 
     /**
@@ -203,7 +195,7 @@ public final class LocalReplicas {
      * few times a second.
      */
     public synchronized void lookAfterSplits() {
-        births.lookAfter();
+        children.checkChildren();
     }
 
     /** See {@link RunningReplicas#start}. */
@@ -222,8 +214,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Creates a replica of {@code shard} at the request of its leader, which then adds it as a learner under {@code
-     * key}.
+     * Creates a replica of {@code shard} at the request of its leader, which then adds it as a learner under
+     * {@code key}.
      *
      * @param told the shard's split origin as the leader knows it, or null for a shard that the cluster was formed with
      * @return the key of the local replica, which differs from {@code key} if a replica already existed
@@ -239,7 +231,7 @@ public final class LocalReplicas {
         if (present != null && hosts.containsKey(shard)) {
             return present;
         }
-        if (births.isYetToBeSplitOff(birth)) {
+        if (children.isYetToBeSplitOff(birth)) {
             throw new IllegalArgumentException(
                     "its replica of shard " + birth.parent() + " has not yet split off shard " + shard);
         }
@@ -249,7 +241,7 @@ public final class LocalReplicas {
             start(factory.create(register.request(shard, null), Math.max(1, hosts.size())), group -> {});
             return present;
         }
-        if (removal.isGoingOn(shard)) {
+        if (removal.isInProgress(shard)) {
             throw new IllegalArgumentException("its former replica of shard " + shard + " is still being removed");
         }
         if (before.wasRemoved(shard, key)) {
@@ -270,8 +262,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Schedules the local replica of {@code shard} to be reopened as the only member of its group. See {@code
-     * Survivors}.
+     * Schedules the local replica of {@code shard} to be reopened as the only member of its group. See
+     * {@code Survivors}.
      *
      * @param version the version of the new configuration
      * @return false if this was already scheduled
@@ -290,22 +282,22 @@ public final class LocalReplicas {
             int shard = host.group().groupId();
             boolean goesOnAlone = alone.containsKey(shard);
             if ((host.group().status().failed() || goesOnAlone || neededParents.contains(shard))
-                    && (ReplicaRevival.hasStateOfItsOwn(host) || (!goesOnAlone && ReplicaRevival.hasPeers(host)))
-                    && revival.begin(shard)) {
-                openAnew(host, null);
+                    && (ReplicaReopener.hasStateOfItsOwn(host) || (!goesOnAlone && ReplicaReopener.hasPeers(host)))
+                    && reopener.begin(shard)) {
+                reopen(host, null);
             }
         }
     }
 
-    private void openAnew(ShardHost host, SplitOffs.@Nullable Handed handed) {
-        running.end(host, stop -> revival.open(host, stop, failed -> replace(failed, handed)));
+    private void reopen(ShardHost host, SplitOffs.@Nullable Handed handed) {
+        running.end(host, stop -> reopener.open(host, stop, failed -> replace(failed, handed)));
     }
 
     /** Returns the shards whose log must be replayed to recreate a failed child replica. */
     private Set<Integer> neededParents() {
         Set<Integer> parents = new TreeSet<>();
         for (ShardHost host : hosts.values()) {
-            if (host.birth().isSplitOff() && ReplicaRevival.needsItsParent(host)) {
+            if (host.birth().isSplitOff() && ReplicaReopener.needsItsParent(host)) {
                 parents.add(host.birth().parent());
             }
         }
@@ -315,7 +307,7 @@ public final class LocalReplicas {
     /** Creates the replica that replaces {@code failed}. If {@code handed} is not null, starts from that state. */
     private void replace(ShardHost failed, SplitOffs.@Nullable Handed handed) {
         int shard = failed.group().groupId();
-        Long version = ReplicaRevival.hasStateOfItsOwn(failed) ? alone.get(shard) : null;
+        Long version = ReplicaReopener.hasStateOfItsOwn(failed) ? alone.get(shard) : null;
         if (version != null) {
             String member;
             synchronized (this) {
@@ -353,7 +345,7 @@ public final class LocalReplicas {
             int shard = entry.getKey();
             Configuration committed = members.of(shard);
             ShardHost host = hosts.get(shard);
-            if (revival.isGoingOn(shard)) {
+            if (reopener.isInProgress(shard)) {
                 continue;
             }
             if (committed != null
@@ -390,7 +382,7 @@ public final class LocalReplicas {
         if (!register.isOpen()) {
             return "its replicas are not open yet";
         }
-        if (revival.isGoingOn(shard)) {
+        if (reopener.isInProgress(shard)) {
             return "its replica of shard " + shard + " is being opened again";
         }
         ShardHost host = hosts.get(shard);
@@ -407,7 +399,7 @@ public final class LocalReplicas {
         if (!register.isGoneForGood(shard)) {
             remove(shard, ReplicaRegister.FOR_GOOD);
         }
-        return removal.isGoingOn(shard) ? "its replica of shard " + shard + " is being deleted" : null;
+        return removal.isInProgress(shard) ? "its replica of shard " + shard + " is being deleted" : null;
     }
 
     /** Returns whether this node was notified that {@code shard} is permanently gone. May be called on any thread. */

@@ -155,8 +155,9 @@ public final class NodeCheckpoints {
                     config.name(),
                     waiting,
                     config.storage().acceptMemoryLoss()
-                            ? "can elect no leader although the loss is accepted, because nodes that are down may have the"
-                                    + " missing writes. Start those nodes, or let the cluster continue without them"
+                            ? "can elect no leader although the loss is accepted, because nodes that are down"
+                                    + " may have the missing writes. Start those nodes, or let the cluster"
+                                    + " continue without them"
                                     + " (ClusterAdmin.goOnWithout)"
                             : "take part in no election until they have recovered the writes from their leaders. If all"
                                     + " machines of the cluster lost their memory, there is no such leader: start all"

@@ -103,7 +103,8 @@ final class ReplicaRegister {
     ShardBirth birth(int shard) {
         ShardBirth birth = birth(shard, null);
         if (birth == null) {
-            throw new IllegalStateException("shard " + shard + ": the data directory has a replica, but the shard is not in the layout and has no split origin");
+            throw new IllegalStateException("shard " + shard
+                    + ": the data directory has a replica, but the shard is not in the layout and has no split origin");
         }
         return birth;
     }
@@ -114,8 +115,8 @@ final class ReplicaRegister {
     }
 
     /**
-     * Durably gives the replica of {@code shard} a new identity, valid from the configuration with the given {@code
-     * version}. Returns the new member id.
+     * Durably gives the replica of {@code shard} a new identity, valid from the configuration with the given
+     * {@code version}. Returns the new member id.
      */
     String rename(int shard, long version) {
         ReplicaKey key = ReplicaKey.added(directory.nodeId(), version);

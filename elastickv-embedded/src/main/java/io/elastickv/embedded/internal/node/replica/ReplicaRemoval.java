@@ -46,7 +46,7 @@ final class ReplicaRemoval {
     }
 
     /** Returns whether the data of a replica of {@code shard} is still being deleted. */
-    boolean isGoingOn(int shard) {
+    boolean isInProgress(int shard) {
         return beingRemoved.contains(shard);
     }
 
@@ -123,7 +123,11 @@ final class ReplicaRemoval {
         // The log writes the batches of one event loop in order, so the removal follows the group's last batch.
         CompletableFuture<Boolean> unused = end(shard).whenComplete((done, failure) -> {
             if (failure != null) {
-                LOG.warn("node {}: {}: the removal of the replica could not be written to the log", self, GroupName.of(shard), failure);
+                LOG.warn(
+                        "node {}: {}: the removal of the replica could not be written to the log",
+                        self,
+                        GroupName.of(shard),
+                        failure);
             }
             free(shard, close, failure == null);
         });
@@ -148,7 +152,11 @@ final class ReplicaRemoval {
             factory.deleteCheckpoints(shard);
             beingRemoved.remove(shard);
         } catch (RuntimeException e) {
-            LOG.warn("node {}: the data of {} could not be deleted; the deletion is retried", self, GroupName.of(shard), e);
+            LOG.warn(
+                    "node {}: the data of {} could not be deleted; the deletion is retried",
+                    self,
+                    GroupName.of(shard),
+                    e);
             left.add(shard);
         }
     }

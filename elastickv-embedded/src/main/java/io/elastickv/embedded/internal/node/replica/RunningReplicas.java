@@ -23,7 +23,7 @@ public final class RunningReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(RunningReplicas.class);
 
     /** Registers a replica for monitoring by operators. Closing the returned object unregisters the replica. */
-    public interface Face {
+    public interface Monitoring {
         AutoCloseable open(ShardHost host);
     }
 
@@ -41,11 +41,11 @@ public final class RunningReplicas {
     private final Map<Integer, ShardHost> hosts;
     private final ShardMembers members;
     private final Serving router;
-    private final Face face;
+    private final Monitoring monitoring;
     private final Supplier<List<String>> reachable;
     private final LongSupplier nanos;
 
-    private final Map<Integer, AutoCloseable> faces = new ConcurrentHashMap<>();
+    private final Map<Integer, AutoCloseable> registrations = new ConcurrentHashMap<>();
     private final Set<Integer> serving = ConcurrentHashMap.newKeySet();
     /** The monotonic time in nanoseconds at which each replica was started, by shard. */
     private final Map<Integer, Long> startedNanos = new ConcurrentHashMap<>();
@@ -64,14 +64,14 @@ public final class RunningReplicas {
             Map<Integer, ShardHost> hosts,
             ShardMembers members,
             Serving router,
-            Face face,
+            Monitoring monitoring,
             Supplier<List<String>> reachable,
             LongSupplier nanos) {
         this.self = self;
         this.hosts = hosts;
         this.members = members;
         this.router = router;
-        this.face = face;
+        this.monitoring = monitoring;
         this.reachable = reachable;
         this.nanos = nanos;
     }
@@ -133,12 +133,12 @@ public final class RunningReplicas {
         }
         host.loop().execute(() -> {
             host.group().start();
-            host.startTidying();
+            host.startCleanup();
             first.accept(host.group());
             reachable.get().forEach(node -> host.group().peerReachable(node, true));
         });
         refresh(shard);
-        faces.put(shard, face.open(host));
+        registrations.put(shard, monitoring.open(host));
     }
 
     /**
@@ -188,7 +188,7 @@ public final class RunningReplicas {
      * @param task runs on the replica's event loop, and must run its argument to stop the replica
      */
     void end(ShardHost host, Consumer<Runnable> task) {
-        closeFace(host.group().groupId());
+        unregister(host.group().groupId());
         host.loop().executeUnlessEnded(() -> task.accept(() -> stop(host)));
     }
 
@@ -197,12 +197,12 @@ public final class RunningReplicas {
         int shard = host.group().groupId();
         serving.remove(shard);
         router.localGone(shard);
-        host.stopTidying();
+        host.stopCleanup();
         host.group().close();
     }
 
-    private void closeFace(int shard) {
-        AutoCloseable open = faces.remove(shard);
+    private void unregister(int shard) {
+        AutoCloseable open = registrations.remove(shard);
         if (open != null) {
             try {
                 open.close();

@@ -133,7 +133,7 @@ public final class ShardFactory {
                             : null;
             ShardRecovery.Recovered recovered;
             if (kept != null) {
-                recovered = ShardRecovery.newborn(group, request.initial(), log, machine);
+                recovered = ShardRecovery.freshChild(group, request.initial(), log, machine);
             } else {
                 kept = CheckpointDirectory.open(parts.files(), parts.checkpoints(group), group);
                 recovered = ShardRecovery.recover(
@@ -143,7 +143,7 @@ public final class ShardFactory {
             replayedEntries.add(recovered.replayedEntries());
             ShardCheckpoints own = parts.checkpoints(group, machine, kept);
             if (recovered.checkpointBytes() > 0) {
-                own.hasSoundOne();
+                own.markSound();
             }
             ShardHost host = parts.assemble(request, replicasHere, machine, own, recovered);
             made = true;

@@ -194,13 +194,13 @@ public final class ShardHost {
     /**
      * Starts cleaning up after splits whenever the replica has no entries to apply. Must be called on the event loop.
      */
-    void startTidying() {
+    void startCleanup() {
         tidying = true;
         loop().tickAt(this::tidyUp, loop().nowNanos() + TIDY_PAUSE_NANOS);
     }
 
     /** Stops the cleanup. Must be called on the event loop before the replica is closed. */
-    void stopTidying() {
+    void stopCleanup() {
         tidying = false;
     }
 

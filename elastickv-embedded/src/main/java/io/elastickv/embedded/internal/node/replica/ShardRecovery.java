@@ -90,8 +90,8 @@ public final class ShardRecovery {
      * @param initial the members of the group before the first log entry, or {@link Configuration#EMPTY} for a replica
      *     that was added later
      * @param machine a state machine that is empty or was handed over by a split; holds the recovered state on return
-     * @param acceptMemoryLoss whether the group may continue without entries that no replica has any more; see {@link
-     *     MemoryLoss}
+     * @param acceptMemoryLoss whether the group may continue without entries that no replica has any more; see
+     *     {@link MemoryLoss}
      * @throws IllegalStateException if the state is lost and no other replica has it; the message names the file, the
      *     offset and the remedy
      */
@@ -114,9 +114,9 @@ public final class ShardRecovery {
      * @param initial the members of the group before the first log entry
      * @param machine the state machine that the split handed over
      */
-    static Recovered newborn(int group, Configuration initial, NodeLog log, ShardStateMachine machine) {
+    static Recovered freshChild(int group, Configuration initial, NodeLog log, ShardStateMachine machine) {
         long index = machine.appliedIndex();
-        HardState vote = voteAtBirth(initial);
+        HardState vote = initialVote(initial);
         log.submit(new LogBatch(LogBatch.UNAWAITED)
                 .addBase(group, index, SplitHost.FIRST_TERM)
                 .add(group, vote));
@@ -166,7 +166,7 @@ public final class ShardRecovery {
      * Returns the vote with which all replicas of a split-off shard start. The split entry assigns the child's first
      * term to one of these replicas (ADR 0017).
      */
-    private static HardState voteAtBirth(Configuration initial) {
+    private static HardState initialVote(Configuration initial) {
         return new HardState(SplitHost.FIRST_TERM, initial.voters().get(0));
     }
 
@@ -189,7 +189,7 @@ public final class ShardRecovery {
         if (splitIndex > 0
                 && log.hardState().equals(HardState.INITIAL)
                 && !initial.voters().isEmpty()) {
-            missing.batch.add(group, voteAtBirth(initial));
+            missing.batch.add(group, initialVote(initial));
         }
         if (!missing.batch.isEmpty()) {
             submit(group, nodeLog, missing);

@@ -87,8 +87,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     }
 
     /**
-     * Ends the recovery phase. For each later split, {@code later} runs a task that passes the child's id to {@code
-     * by}.
+     * Ends the recovery phase. For each later split, {@code later} runs a task that passes the child's id to
+     * {@code by}.
      */
     public void live(Later later, IntConsumer by, Proposer knownBy) {
         taker = by;

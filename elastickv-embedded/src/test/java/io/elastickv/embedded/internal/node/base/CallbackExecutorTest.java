@@ -19,9 +19,12 @@ class CallbackExecutorTest {
         new CallbackExecutor("n", chosen, own::add).execute(() -> run.add("callback"));
     }
 
-    /** As that of a user interface: its only thread also makes the calls, and their callbacks are for it. */
+    /**
+     * The executor resembles that of a user interface: its only thread issues the requests and must run their
+     * callbacks.
+     */
     @Test
-    void whatTheExecutorTakesStaysWithIt() {
+    void anAcceptedTaskRunsOnlyOnTheApplicationsExecutor() {
         Queue<Runnable> events = new ArrayDeque<>();
         execute(events::add);
         own.remove().run();
@@ -32,7 +35,7 @@ class CallbackExecutorTest {
     }
 
     @Test
-    void whoeverCallsMeetsNoneOfTheExecutorsCode() {
+    void theCallingThreadNeverRunsTheExecutorsCode() {
         execute(task -> {
             run.add("asked");
             task.run();
@@ -43,7 +46,7 @@ class CallbackExecutorTest {
     }
 
     @Test
-    void whatTheExecutorRefusesRunsAllTheSame() {
+    void aRejectedTaskRunsOnAThreadOfTheNode() {
         execute(task -> {
             throw new RejectedExecutionException("full");
         });

@@ -26,7 +26,7 @@ class DutyCycleTest {
             step.run();
         }
         assertThat(slept).containsExactly(3 * MILLI, 3 * MILLI);
-        now += 5 * MILLI; // a piece that took long
+        now += 5 * MILLI; // a single long step
         step.run();
         assertThat(slept).endsWith(15 * MILLI);
     }
@@ -41,7 +41,7 @@ class DutyCycleTest {
     }
 
     @Test
-    void inAHurryThereAreNoPauses() {
+    void aFactorOfZeroDisablesPauses() {
         pace.setPauses(3);
         Runnable step = pace.begin();
         pace.setPauses(0);

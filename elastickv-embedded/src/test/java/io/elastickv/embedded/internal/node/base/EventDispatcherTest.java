@@ -39,7 +39,7 @@ class EventDispatcherTest {
     }
 
     @Test
-    void whatConcernsOneListenerIsToldToThatOneAlone() {
+    void anEventForOneListenerReachesNoOtherListener() {
         EventDispatcher dispatcher = new EventDispatcher(Runnable::run);
         Listener early = new Listener();
         Listener late = new Listener();

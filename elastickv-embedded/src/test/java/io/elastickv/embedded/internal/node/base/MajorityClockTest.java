@@ -21,7 +21,7 @@ class MajorityClockTest {
     }
 
     @Test
-    void oneWrongClockOfThreeCountsForNothing() {
+    void oneWrongClockOfThreeIsIgnored() {
         clock.heard("n2", NOW + 5);
         clock.heard("n3", NOW - 5);
         assertThat(clock.getAsLong()).isEqualTo(NOW);
@@ -38,7 +38,7 @@ class MajorityClockTest {
     }
 
     @Test
-    void theTimeGoesOnWhileTheOwnClockIsWrong() {
+    void timeAdvancesWhileTheLocalClockIsWrong() {
         clock.heard("n2", NOW);
         clock.heard("n3", NOW);
         own.set(NOW + HOUR);
@@ -53,7 +53,7 @@ class MajorityClockTest {
         assertThat(clock.getAsLong()).isEqualTo(NOW);
     }
 
-    /** Nobody knows which one is right; the keys live on then. */
+    /** With two clocks, neither is known to be right. Using the earlier time avoids expiring keys too soon. */
     @Test
     void ofTwoClocksTheEarlierOneCounts() {
         clock.heard("n2", NOW + HOUR);
@@ -65,7 +65,7 @@ class MajorityClockTest {
     }
 
     @Test
-    void twoWrongClocksOfFiveCountForNothing() {
+    void twoWrongClocksOfFiveAreIgnored() {
         clock.heard("n2", NOW + HOUR);
         clock.heard("n3", NOW + 1);
         clock.heard("n4", NOW + 2);

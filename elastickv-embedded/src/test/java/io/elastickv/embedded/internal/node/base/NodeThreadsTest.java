@@ -85,7 +85,7 @@ class NodeThreadsTest {
     }
 
     @Test
-    void whatHasNothingLeftToDoIsNotRunAgain() throws Exception {
+    void aRepeatingTaskStopsWhenItReturnsFalse() throws Exception {
         AtomicInteger runs = new AtomicInteger();
         CountDownLatch after = new CountDownLatch(1);
         threads.soonAndWhile(1, () -> {

@@ -14,7 +14,7 @@ class PatientClockTest {
     private final AtomicLong error = new AtomicLong();
     private final PatientClock clock = new PatientClock(() -> now() + error.get(), steady::get);
 
-    /** What the time really is. */
+    /** Returns the true time. */
     private long now() {
         return BEGIN + steady.get();
     }
@@ -24,7 +24,7 @@ class PatientClockTest {
     }
 
     @Test
-    void aJumpAheadThatIsTakenBackNeverWas() {
+    void aBriefForwardJumpIsIgnored() {
         error.set(HOUR);
         assertThat(clock.getAsLong()).isEqualTo(now());
         pass(3_000);
@@ -33,11 +33,13 @@ class PatientClockTest {
         assertThat(clock.getAsLong()).isEqualTo(now());
         pass(9_000);
         error.set(HOUR);
-        assertThat(clock.getAsLong()).as("another one is another one").isEqualTo(now());
+        assertThat(clock.getAsLong())
+                .as("a second jump starts a new waiting period")
+                .isEqualTo(now());
     }
 
     @Test
-    void aJumpAheadThatLastsIsBelieved() {
+    void aLastingForwardJumpIsAccepted() {
         error.set(HOUR);
         assertThat(clock.getAsLong()).isEqualTo(now());
         pass(9_999);
@@ -49,14 +51,14 @@ class PatientClockTest {
     }
 
     @Test
-    void aClockThatIsSetBackOrByLittleIsBelievedAtOnce() {
+    void aBackwardOrSmallJumpIsAcceptedImmediately() {
         error.set(-HOUR);
         assertThat(clock.getAsLong()).isEqualTo(now() - HOUR);
         error.addAndGet(59_000);
         assertThat(clock.getAsLong()).isEqualTo(now() - HOUR + 59_000);
     }
 
-    /** However long it takes: an hour in a year is an ordinary clock. */
+    /** Slow drift is always accepted, however much it adds up to. An ordinary clock can gain an hour in a year. */
     @Test
     void aClockMayDrift() {
         for (int i = 0; i < 10_000; i++) {

@@ -29,7 +29,7 @@ class PeersTest {
     }
 
     @Test
-    void whoHasSaidNothingSinceItCanBeReachedOrKnowsMoreIsUnheard() {
+    void aMemberWithoutAFreshStatusOrWithANewerCatalogIsUnheard() {
         peers.layout(new ClusterLayout(
                 List.of(
                         new Member("n1", "h", 1, "aaaaaaaa"),
@@ -53,7 +53,7 @@ class PeersTest {
                 .containsExactly("n2");
     }
 
-    /** Each start of an application may bring another name. */
+    /** An application may use a new client name on every start, so remembered names would accumulate. */
     @Test
     void nothingIsKeptOfClientsThatHaveGone() {
         peers.reachable("early", true);

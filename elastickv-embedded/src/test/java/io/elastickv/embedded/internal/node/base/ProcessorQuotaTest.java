@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With files as Linux shows them. */
+/** Tests {@link ProcessorQuota} with copies of the control group files that Linux provides. */
 final class ProcessorQuotaTest {
 
     @TempDir
@@ -43,7 +43,7 @@ final class ProcessorQuotaTest {
     }
 
     @Test
-    void whatCannotBeSeenIsNoQuota() throws IOException {
+    void anUnreadableControlGroupMeansNoQuota() throws IOException {
         assertThat(quota("0::/elsewhere")).isEqualTo(ProcessorQuota.NONE);
         assertThat(quota("what is this")).isEqualTo(ProcessorQuota.NONE);
         assertThat(new ProcessorQuota(directory.resolve("missing"), directory).processors())

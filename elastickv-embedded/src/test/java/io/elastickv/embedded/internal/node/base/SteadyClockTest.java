@@ -12,10 +12,10 @@ class SteadyClockTest {
     private final SteadyClock clock = new SteadyClock(wallMillis::get, nanos::get);
 
     @Test
-    void itGoesOnAsTimeDoesWhateverTheClockIsSetTo() {
+    void settingTheWallClockDoesNotAffectTheTime() {
         assertThat(clock.getAsLong()).isEqualTo(1_800_000_000_000L);
         wallMillis.addAndGet(-3_600_000);
-        nanos.addAndGet(2_000_000_000L); // beyond the end of long
+        nanos.addAndGet(2_000_000_000L); // overflows long
         assertThat(clock.getAsLong()).isEqualTo(1_800_000_002_000L);
         wallMillis.addAndGet(7_200_000);
         assertThat(clock.getAsLong()).isEqualTo(1_800_000_002_000L);

@@ -10,7 +10,7 @@ final class ThrottleTest {
     private int done;
 
     @Test
-    void doesNothingWhileItWasDoneAMomentAgo() {
+    void runsTheTaskAtMostOncePerInterval() {
         Throttle seldom = new Throttle(() -> done++, 100, () -> nanos);
         seldom.ask();
         assertThat(done).as("the first time").isEqualTo(1);

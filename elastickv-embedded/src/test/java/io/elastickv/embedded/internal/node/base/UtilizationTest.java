@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import org.junit.jupiter.api.Test;
 
-/** How much of its processors a node has in use: on a clock of the test, and what the JVM says of real threads. */
+/** Tests the utilization of a node with a simulated clock, and the processor usage that the JVM reports. */
 final class UtilizationTest {
 
     private static final long SECOND = 1_000_000_000;
@@ -35,13 +35,13 @@ final class UtilizationTest {
     }
 
     @Test
-    void processorsThatOthersUseAreNotThere() {
+    void processorUseByOtherProcessesCounts() {
         all = 0.95;
         assertThat(after(30, 0.1, 0.1)).isCloseTo(0.95, within(0.001));
     }
 
     @Test
-    void aMomentIsAveragedOverSeconds() {
+    void aSpikeIsAveragedOverSeconds() {
         all = 0.2;
         after(30, 0, 0);
         all = 1;
@@ -50,7 +50,7 @@ final class UtilizationTest {
     }
 
     @Test
-    void whereTheJvmSaysNothingTheLoopsCount() {
+    void onlyTheLoopsCountIfProcessorUsageIsUnknown() {
         all = -1;
         assertThat(use.getAsDouble()).isNaN();
         assertThat(after(30, 0.4, 0)).isCloseTo(0.4, within(0.001));

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Who gets its checkpoint next, and in what hurry: beside the one of a real node, which has nothing to do. */
+/**
+ * Tests the order and the throttling of checkpoints. The checkpointer under test uses the groups of a real node, whose
+ * own checkpointer has nothing to do.
+ */
 class CheckpointerTest {
 
     private static final long WORK_NANOS = 10_000_000;
@@ -36,7 +39,7 @@ class CheckpointerTest {
     void open() {
         EmbeddedNode node = nodes(cluster).get(0);
         groups = List.of(group(node, 0), group(node, 1));
-        // What has applied nothing has no state to be written.
+        // A group that has applied no entries has no state to write.
         Awaitility.await()
                 .until(() -> groups.stream().allMatch(group -> group.status().appliedIndex() > 0));
         checkpointer = new Checkpointer(
@@ -59,7 +62,7 @@ class CheckpointerTest {
         return Objects.requireNonNull(node.hosts().get(shard)).group();
     }
 
-    /** How many times as long as its work a pause of the background is now. */
+    /** Returns the current length of a pause as a multiple of the preceding work. */
     private long pauses() {
         slept = 0;
         Runnable step = pace.begin();
@@ -75,7 +78,7 @@ class CheckpointerTest {
     }
 
     @Test
-    void whatNobodyWaitsForIsWrittenWithPausesHoweverMuchOfItThereIs() throws InterruptedException {
+    void unhurriedCheckpointsAreThrottledEvenIfSeveralAreQueued() throws InterruptedException {
         checkpointer.requestUnhurried(0);
         checkpointer.requestUnhurried(1);
         checkpointer.poll();
@@ -92,7 +95,7 @@ class CheckpointerTest {
     }
 
     @Test
-    void whoeverWaitsForOneEndsThePauses() throws InterruptedException {
+    void aWaitingCallerEndsThePauses() throws InterruptedException {
         checkpointer.requestUnhurried(0);
         checkpointer.poll();
         Runnable write = started();
@@ -108,7 +111,7 @@ class CheckpointerTest {
     }
 
     @Test
-    void whoIsWaitedForComesFirst() throws InterruptedException {
+    void anAwaitedCheckpointIsWrittenFirst() throws InterruptedException {
         checkpointer.requestUnhurried(0);
         checkpointer.requestUnhurried(1);
         checkpointer.request(1);

@@ -11,7 +11,7 @@ class SnapshotProtocolTest {
     }
 
     @Test
-    void theBytesStay() {
+    void theEncodingIsStable() {
         assertBytes(new SnapshotProtocol.Open(1, 2, -1).encode(), "01 00000001 0000000000000002 ffffffffffffffff");
         assertBytes(
                 new SnapshotProtocol.Read(1, 2, 3, 4).encode(),

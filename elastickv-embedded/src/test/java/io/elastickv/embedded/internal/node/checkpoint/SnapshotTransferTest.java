@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** States on their way from one node to another, over calls that fail when the test says so. */
+/** Tests snapshot transfers between nodes, over simulated RPCs that the test can make fail. */
 class SnapshotTransferTest {
 
     private static final Logger LOGGER = (Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.node");
@@ -44,7 +44,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void aStateArrivesWholeAndIsACheckpointOfItsOwn() {
+    void aSnapshotArrivesCompletelyAndBecomesALocalCheckpoint() {
         Node leader = fixture.node("leader");
         Node follower = fixture.node("follower");
         leader.fill(300, 1);
@@ -68,7 +68,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void whoHasNoCheckpointThatGoesFarEnoughMakesOne() {
+    void aSourceWithoutARecentCheckpointRequestsANewOne() {
         Node leader = fixture.node("leader");
         Node follower = fixture.node("follower");
         leader.fill(10, 1);
@@ -86,7 +86,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void aLostConnectionOnlyInterruptsIt() {
+    void aTransferResumesAfterALostConnection() {
         Node leader = fixture.node("leader");
         Node follower = fixture.node("follower");
         leader.fill(500, 2);
@@ -115,7 +115,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void itGoesOnWithTheOldLeaderAsLongAsThatAnswersAndWithTheNewOneThen() {
+    void aTransferSwitchesToTheNewLeaderWhenTheOldLeaderStopsAnswering() {
         Node old = fixture.node("old");
         Node next = fixture.node("next");
         Node follower = fixture.node("follower");
@@ -145,7 +145,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void aStateThatIsTooOldForTheNewLeaderIsGivenUp() {
+    void aSnapshotThatIsTooOldForTheNewLeaderIsAbandoned() {
         Node old = fixture.node("old");
         Node next = fixture.node("next");
         Node follower = fixture.node("follower");
@@ -170,7 +170,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void whoCannotBeReachedIsGivenUpAndLeavesNothingBehind() {
+    void aTransferFromAnUnreachableSourceFailsAndLeavesNoFiles() {
         Node leader = fixture.node("leader");
         Node follower = fixture.node("follower");
         leader.fill(300, 4);
@@ -191,7 +191,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void aFullDiskFailsItAndLeavesNothingBehind() {
+    void aFullDiskFailsTheTransferAndLeavesNoFiles() {
         Node leader = fixture.node("leader");
         Node follower = fixture.node("follower");
         leader.fill(300, 5);
@@ -212,7 +212,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void whatIsReadIsKeptAndTheLogAfterItUntilTheReaderHadTimeToCatchUp() {
+    void theCheckpointAndItsLogAreRetainedUntilTheReaderHadTimeToCatchUp() {
         Node leader = fixture.node("leader");
         Node follower = fixture.node("follower");
         leader.fill(100, 6);
@@ -262,7 +262,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void itIsReadNoFasterThanAllowed() {
+    void aTransferObeysTheRateLimit() {
         Node leader = fixture.node("leader", 1_000_000);
         Node follower = fixture.node("follower");
         leader.fill(300, 8);
@@ -279,7 +279,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void aReplicaThatIsNotThereIsToldApart() {
+    void aTransferFailsIfTheSourceIsUnknownOrWritesNoCheckpoint() {
         fixture.node("leader");
         Node follower = fixture.node("follower");
         for (String nobody : List.of("nobody", "leader")) {
@@ -293,7 +293,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void aCheckpointThatIsDamagedWhereItComesFromIsNotOfferedAgain() {
+    void aCheckpointThatIsCorruptAtTheSourceIsNotOfferedAgain() {
         Node leader = fixture.node("leader");
         Node follower = fixture.node("follower");
         leader.fill(50, 9);

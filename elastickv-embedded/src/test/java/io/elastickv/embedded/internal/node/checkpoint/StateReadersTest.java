@@ -14,7 +14,7 @@ final class StateReadersTest {
     private long now = 77 * SECOND;
     private final StateReaders readers = new StateReaders(() -> now);
 
-    /** As whoever decides whether to wait on. */
+    /** Polls once a second like a waiting caller, and returns the last second in which the progress text changed. */
     private long secondsOfProgress(long mostSeconds) {
         Set<String> texts = new HashSet<>();
         long last = 0;
@@ -28,7 +28,7 @@ final class StateReadersTest {
     }
 
     @Test
-    void aLargeStateIsWaitedForAsLongAsItComes() {
+    void aLargeTransferReportsProgressWhileItAdvances() {
         assertThat(readers.progressOf("n4", STATE)).isEmpty();
         readers.begins(1, "n4", 500, STATE);
         readers.begins(2, "n5", 400, STATE);
@@ -54,7 +54,7 @@ final class StateReadersTest {
     }
 
     @Test
-    void whoWaitsForACheckpointIsGivenTimeByItsSize() {
+    void theTimeAllowedForWritingACheckpointGrowsWithItsSize() {
         readers.waits("n4");
         assertThat(secondsOfProgress(3_000)).isBetween(500L, 600L);
         readers.begins(1, "n4", 500, STATE);

@@ -37,7 +37,10 @@ import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 
-/** Nodes with a replica each, without threads: everything waits in a queue, and time passes when it is empty. */
+/**
+ * Simulates nodes with one replica each on a single thread. All work is queued, and time advances when the queue is
+ * empty.
+ */
 final class TransferFixture implements AutoCloseable {
 
     static final int GROUP = 5;
@@ -55,7 +58,7 @@ final class TransferFixture implements AutoCloseable {
     final Map<String, Node> nodes = new HashMap<>();
     final Set<String> unreachable = new HashSet<>();
 
-    /** Called before each answered piece. */
+    /** Runs before each request for a chunk is served. */
     Runnable onRead = () -> {};
 
     int calls;
@@ -143,7 +146,7 @@ final class TransferFixture implements AutoCloseable {
         timers.add(new Later(nanos + delayNanos, order++, task));
     }
 
-    /** As the network does it: the answer comes later, or none does. */
+    /** Simulates an RPC, whose reply or failure is delivered asynchronously. */
     private void call(String to, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         calls++;
         queue.add(() -> {
@@ -183,7 +186,7 @@ final class TransferFixture implements AutoCloseable {
         });
     }
 
-    /** Does everything, and lets time pass, until {@code untilNanos} or there is nothing more to wait for. */
+    /** Runs the queued tasks and timers until {@code forNanos} of simulated time have passed or nothing is left. */
     void run(long forNanos) {
         long end = nanos + forNanos;
         while (true) {
@@ -202,7 +205,7 @@ final class TransferFixture implements AutoCloseable {
         }
     }
 
-    /** What a fetch ended with. */
+    /** Records the result of a fetch. */
     static final class End implements GroupSnapshots.FetchCallback {
 
         Incoming incoming;

@@ -131,7 +131,7 @@ class IdentitiesTest {
                         formed.without("n3@cccccccc").withLearner("n3@eeeeeeee.2"), identities, Set.of()))
                 .contains("1 of 2 replicas are left and 2 are needed", "Restore the cluster from a backup");
         assertThat(ShardMembers.trouble(formed, identities, Set.of("n4")))
-                .contains("newer ones on nodes [n4]")
+                .contains("newer replicas on nodes [n4]")
                 .doesNotContain("backup");
     }
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How often expired keys are looked for; that they are deleted, {@code ExpiryIT} shows. */
+/** Tests how often the evictor scans for expired keys. {@code ExpiryIT} tests that the keys are deleted. */
 class EvictorTest {
 
     private static final long MILLI = 1_000_000;
@@ -21,7 +21,7 @@ class EvictorTest {
     private final LocalCluster cluster =
             LocalCluster.builder().nodes(1).shards(SHARDS).startAndAwaitReady();
     private final AtomicInteger looks = new AtomicInteger();
-    private long now = Long.MAX_VALUE - 5 * MILLI; // the monotonic clock may be anywhere
+    private long now = Long.MAX_VALUE - 5 * MILLI; // the monotonic clock has an arbitrary origin
     private long shardNanos = 10 * MILLI;
     private final Evictor evictor = new Evictor(
             nodes(cluster).get(0).hosts().values(),
@@ -30,12 +30,15 @@ class EvictorTest {
                 look.run();
             },
             () -> {
-                now += shardNanos; // asked once for each shard: so long the look at it takes
+                // The clock is read once per shard, so this simulates the duration of the shard's scan.
+                now += shardNanos;
                 return 0;
             },
             () -> now);
 
-    /** The catalog has no leader yet when the shards are ready, and what is not led here is not looked at. */
+    /**
+     * Waits for the catalog's leader too, which may be elected after the shards are ready. Only led groups are scanned.
+     */
     @BeforeEach
     void awaitLeaders() {
         Awaitility.await()
@@ -50,7 +53,7 @@ class EvictorTest {
         cluster.close();
     }
 
-    private int looksAfter(long nanos) {
+    private int scansAfter(long nanos) {
         now += nanos;
         int before = looks.get();
         evictor.poll();
@@ -58,18 +61,18 @@ class EvictorTest {
     }
 
     @Test
-    void aLookIsFollowedByAPauseInProportion() {
-        assertThat(looksAfter(0)).isOne();
-        long look = (SHARDS + 1) * shardNanos; // and the catalog
-        assertThat(looksAfter(19 * look - 1)).isZero();
-        assertThat(looksAfter(1)).isOne();
+    void aScanIsFollowedByAProportionalPause() {
+        assertThat(scansAfter(0)).isOne();
+        long look = (SHARDS + 1) * shardNanos; // the shards and the catalog
+        assertThat(scansAfter(19 * look - 1)).isZero();
+        assertThat(scansAfter(1)).isOne();
     }
 
     @Test
-    void aProcessThatStoodStillDoesNotRestForLong() {
+    void thePauseIsCappedAfterTheProcessWasSuspended() {
         shardNanos = 60_000 * MILLI;
-        assertThat(looksAfter(0)).isOne();
-        assertThat(looksAfter(5_000 * MILLI - 1)).isZero();
-        assertThat(looksAfter(1)).isOne();
+        assertThat(scansAfter(0)).isOne();
+        assertThat(scansAfter(5_000 * MILLI - 1)).isZero();
+        assertThat(scansAfter(1)).isOne();
     }
 }

@@ -39,7 +39,7 @@ class GroupFramesTest {
     }
 
     @Test
-    void aSenderIsMadeATextOfOnce() {
+    void theSendersIdIsDecodedOnlyOnce() {
         GroupFrames sender = new GroupFrames("n1@ab");
         GroupFrames receiver = new GroupFrames("n2@cd");
         String first = receiver.sender("n1", bytes(sender.frame("n2@cd", MESSAGE)));
@@ -50,7 +50,7 @@ class GroupFramesTest {
     }
 
     @Test
-    void whatIsForAFormerReplicaIsNotDelivered() {
+    void aMessageForAFormerReplicaIsNotDelivered() {
         GroupFrames sender = new GroupFrames("n1@ab");
         for (String former : new String[] {"n2@cd", "n2@cd.4", "n2@cd.55", "n2", "n2@xx.5"}) {
             assertThat(new GroupFrames("n2@cd.5").sender("n1", bytes(sender.frame(former, MESSAGE))))

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Whom a node takes for the leader of a shard whose replica it had until now. */
+/** Tests which leader a node assumes for a shard after its local replica is removed or has failed. */
 class LeaderTrackerTest {
 
     private static final String SELF = "n1";
@@ -43,7 +43,7 @@ class LeaderTrackerTest {
         ClusterChannel channel = new ClusterChannel(
                 ChannelConfig.builder("elastickv", SELF, new PeerAddress("127.0.0.1", 1), 1)
                         .build(),
-                new LocalReplicasTest.Deaf());
+                new LocalReplicasTest.NoOpListener());
         Router router = new Router(SELF, channel.rpc(), peer -> true, 10, 1_000);
         router.open(
                 List.of(new Claim(SHARD, 1, List.of(new SlotRange(0, 16_383)), List.of("n2", "n3", "n4"))), id -> loop);
@@ -65,9 +65,7 @@ class LeaderTrackerTest {
         loop.close();
     }
 
-    /**
-     * The replica may have missed elections before it was removed, and nobody would ever contradict what it said last.
-     */
+    /** The replica may have missed elections before it was removed, and nothing would ever correct its last report. */
     @Test
     void aLeaderThatOnlyTheReplicaKnewOfIsForgottenWithIt() {
         peers.heard("n2", status(new NodeStatus.Shard(3, false, null)));
@@ -77,7 +75,7 @@ class LeaderTrackerTest {
     }
 
     @Test
-    void aLeaderThatSaysSoItselfStays() {
+    void aLeaderThatItsOwnStatusConfirmsIsKept() {
         peers.heard("n2", status(new NodeStatus.Shard(3, true, null)));
         leaders.replicaGone(SHARD);
         assertThat(route.leader()).isEqualTo("n2");

@@ -57,7 +57,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which replicas a node opens at its start, while splits and changes of members go on. */
+/**
+ * Tests which replicas a node opens at startup, and how it handles concurrent splits, membership changes and failures.
+ */
 final class LocalReplicasTest {
 
     private static final String SELF = "a";
@@ -71,7 +73,7 @@ final class LocalReplicasTest {
     private final Map<Integer, ShardHost> hosts = new ConcurrentHashMap<>();
     private final ShardMembers members = new ShardMembers();
     private long nanos = -7;
-    private int notesThatFit = Integer.MAX_VALUE;
+    private int savesThatFit = Integer.MAX_VALUE;
     private NodeDirectory directory;
     private NodeLog log;
     private NodeThreads threads;
@@ -95,7 +97,7 @@ final class LocalReplicasTest {
         ClusterChannel channel = new ClusterChannel(
                 ChannelConfig.builder("elastickv", SELF, config.network().address(), 1)
                         .build(),
-                new Deaf());
+                new NoOpListener());
         loop = new EventLoop("loop", log, config.wallMillis(), new NoNetwork());
         splitOffs = new SplitOffs();
         checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
@@ -113,7 +115,15 @@ final class LocalReplicasTest {
                 new ShardFactory(
                         SELF,
                         log,
-                        new NodeParts(config, directory, log, channel, group -> loop, new Deaf(), threads, checkpoints),
+                        new NodeParts(
+                                config,
+                                directory,
+                                log,
+                                channel,
+                                group -> loop,
+                                new NoOpListener(),
+                                threads,
+                                checkpoints),
                         splitOffs),
                 checkpoints::require,
                 splitOffs,
@@ -134,7 +144,8 @@ final class LocalReplicasTest {
     }
 
     /**
-     * The node has a replica of the child, with a log of its own, and one of the parent that has not come to the split.
+     * Recovers a node that has a child replica with its own log, and a parent replica that has not applied the split
+     * yet.
      */
     private void hold() {
         HeldReplicas held = HeldReplicas.atTheStart(layout, SELF, directory.nodeId())
@@ -174,7 +185,7 @@ final class LocalReplicasTest {
                 .orElseThrow();
     }
 
-    /** Two would write one log: what one has promised, the other does not know. */
+    /** Two replicas would write to the same log, and neither would know the other's votes and acknowledgements. */
     @Test
     void thereIsOneReplicaOfAShardThatIsSplitOffWhileTheNodeOpensTheOneItHas() {
         hold();
@@ -189,7 +200,9 @@ final class LocalReplicasTest {
         assertThat(hosts.get(CHILD)).isSameAs(host(CHILD));
     }
 
-    /** A follower stores and applies what it gets in one iteration of its loop; the log has it at the end of that. */
+    /**
+     * A follower appends and applies entries in one event-loop iteration, and submits them to the log only at its end.
+     */
     @Test
     void theLogHasASplitBeforeItIsToldThatTheSplitIsCommitted() {
         directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
@@ -222,9 +235,9 @@ final class LocalReplicasTest {
         return CommandCodec.encode(Envelope.of(split));
     }
 
-    /** Once it has a checkpoint, the log of its parent does not make it again. */
+    /** Once the child has a checkpoint, the parent's log may be truncated and then cannot recreate the child. */
     @Test
-    void aReplicaThatTheReplayMakesIsNoted() {
+    void aChildThatTheReplayCreatesIsSavedInTheReplicaList() {
         directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
         write(batch -> batch.add(PARENT, new HardState(1, null))
                 .add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, split()))
@@ -235,28 +248,31 @@ final class LocalReplicasTest {
                 .isNotNull();
     }
 
-    /** Nobody else would do it before the next start, and the log of its parent would grow until then. */
+    /**
+     * Without a retry, the child would not be recorded before the next startup, and the parent's log would keep
+     * growing.
+     */
     @Test
-    void aReplicaOfWhatWasSplitOffIsNotedOnceTheDiskLetsIt() {
+    void savingAChildInTheReplicaListIsRetriedAfterADiskError() {
         directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
         write(batch ->
                 batch.add(PARENT, new HardState(1, null)).add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, split())));
         recovered = replicas.recover(layout, true);
-        notesThatFit = 0;
+        savesThatFit = 0;
         loop.start();
         replicas.start(host(PARENT), group -> group.leadership().campaign());
         Awaitility.await("the child").until(() -> hosts.containsKey(CHILD));
         replicas.lookAfterSplits();
         assertThat(splitOffs.unsafe()).isEmpty();
 
-        notesThatFit = 1;
+        savesThatFit = 1;
         replicas.lookAfterSplits();
         assertThat(Objects.requireNonNull(directory.replicas(layout)).key(CHILD))
                 .isNotNull();
         assertThat(splitOffs.unsafe()).extracting(SplitOffs.Handed::shard).containsExactly(CHILD);
     }
 
-    /** It would be started all the same, and be there without anybody knowing. */
+    /** If the replica were removed before its start, it would still be started and would then run unregistered. */
     @Test
     void aFormerMemberIsRemovedOnlyOnceItIsOpen() {
         hold();
@@ -271,9 +287,9 @@ final class LocalReplicasTest {
         assertThat(hosts).doesNotContainKey(CHILD);
     }
 
-    /** A leader had it made, and was gone before it could add it. */
+    /** A leader requested the replica but failed before it could add the replica to the group. */
     @Test
-    void aReplicaThatIsAddedToNoGroupGoesAndMayComeAgain() {
+    void aReplicaThatIsNeverAddedIsRemovedAndMayBeCreatedAgain() {
         directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
         recovered = replicas.recover(layout, true);
         members.learn(CHILD, new Configuration(3, List.of("b@b"), List.of()));
@@ -321,11 +337,14 @@ final class LocalReplicasTest {
             ShardHost now = hosts.get(PARENT);
             return now != first && now.group().status().role() == Role.LEADER;
         });
-        // It leads before it has applied what its log has.
+        // The replica becomes the leader before it has applied its log.
         Awaitility.await().until(() -> hosts.get(PARENT).stateMachine().logTimeMillis() == 77);
     }
 
-    /** The beginning of its state is in its parent's log only, which would have to be kept until the next start. */
+    /**
+     * The child's initial state exists only in its parent's log, which would otherwise be needed until the next
+     * startup.
+     */
     @Test
     void aReplicaThatFailsBeforeItsFirstCheckpointIsOpenedToGetTheStateOfOthers() {
         directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
@@ -355,7 +374,7 @@ final class LocalReplicasTest {
                 .contains(CHILD);
     }
 
-    /** Its parent's log is the only place that has its state. */
+    /** The parent's log is the only source of the child's state. */
     @Test
     void aReplicaWithoutOthersThatFailsBeforeItsFirstCheckpointIsMadeAgainWithItsParent() {
         directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
@@ -388,9 +407,9 @@ final class LocalReplicasTest {
         assertThat(hosts.get(PARENT).stateMachine().unsafeChildren()).containsExactly(CHILD);
     }
 
-    /** Whoever asked for it does not ask again. */
+    /** The leader that requested the replica does not request it again. */
     @Test
-    void aReplicaThatCouldNeitherBeMadeNorTakenBackGoes() throws IOException {
+    void aReplicaWhoseCreationAndRollbackFailedIsRemovedLater() throws IOException {
         directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
         recovered = replicas.recover(layout, true);
         members.learn(CHILD, new Configuration(3, List.of("b@b"), List.of()));
@@ -398,18 +417,18 @@ final class LocalReplicasTest {
         Path inTheWay = directory.checkpoints(CHILD);
         Files.createDirectories(inTheWay.getParent());
         Files.createFile(inTheWay);
-        notesThatFit = 1;
+        savesThatFit = 1;
         ShardBirth birth =
                 new ShardBirth(CHILD, 4, 2, List.of(new SlotRange(BORDER, 16_383)), Configuration.of(List.of("b@b")));
         assertThatThrownBy(() -> replicas.create(CHILD, key, birth)).isInstanceOf(UncheckedIOException.class);
         assertThat(replicas.key(CHILD)).isEqualTo(key);
 
-        notesThatFit = 1;
+        savesThatFit = 1;
         replicas.removeFormerMembers();
         assertThat(replicas.key(CHILD)).isNull();
     }
 
-    /** Where so many more notes of what the directory holds can be written. */
+    /** A disk on which the replica list can be saved only {@code savesThatFit} more times. */
     private final class Disk implements ReplicaRecords {
 
         @Override
@@ -429,16 +448,16 @@ final class LocalReplicasTest {
 
         @Override
         public void saveReplicas(HeldReplicas held) {
-            if (notesThatFit == 0) {
+            if (savesThatFit == 0) {
                 throw new UncheckedIOException(new IOException("No space left on device"));
             }
-            notesThatFit--;
+            savesThatFit--;
             directory.saveReplicas(held);
         }
     }
 
-    /** Hears nothing and says nothing. */
-    static final class Deaf implements ChannelListener, GroupListener {
+    /** A listener that ignores all events. */
+    static final class NoOpListener implements ChannelListener, GroupListener {
 
         @Override
         public void groupMessage(String from, int groupId, ByteBuffer payload) {}

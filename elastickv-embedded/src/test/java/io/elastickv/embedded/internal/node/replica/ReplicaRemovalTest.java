@@ -24,7 +24,7 @@ class ReplicaRemovalTest {
     Path directory;
 
     @Test
-    void whatCouldNotBeDeletedIsTriedAgain() throws IOException {
+    void aFailedDeletionIsRetried() throws IOException {
         Path inTheWay = Files.createFile(directory.resolve("3"));
         try (NodeLog log =
                 NodeLog.open(NodeLogOptions.of(directory.resolve("wal"), "n1").withStepping())) {
@@ -33,14 +33,14 @@ class ReplicaRemovalTest {
             removal.begin(3);
             removal.delete(3, () -> {});
             while (log.step()) {
-                // until the log has forgotten it
+                // Step the log until the removal is written.
             }
             removal.retry();
-            assertThat(removal.isGoingOn(3)).isTrue();
+            assertThat(removal.isInProgress(3)).isTrue();
 
             Files.delete(inTheWay);
             removal.retry();
-            assertThat(removal.isGoingOn(3)).isFalse();
+            assertThat(removal.isInProgress(3)).isFalse();
         }
     }
 

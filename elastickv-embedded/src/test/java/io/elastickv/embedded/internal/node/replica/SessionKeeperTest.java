@@ -19,7 +19,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a shard remembers of those that use it no more. */
+/** Tests that a shard forgets the client sessions that are no longer in use. */
 class SessionKeeperTest {
 
     private final LocalCluster cluster =
@@ -66,7 +66,7 @@ class SessionKeeperTest {
     }
 
     @Test
-    void idleSessionsEndOnceAllMembersKnowHow() {
+    void idleSessionsExpireOnceAllMembersSupportTheCommand() {
         put();
         awaitLimits();
         ClusterVersion version = new ClusterVersion();
@@ -76,7 +76,7 @@ class SessionKeeperTest {
                 group -> group.clockMillis() + 2 * SessionLimits.DEFAULTS.idleMillis());
         long before = lastIndex();
         keeper.poll();
-        put(); // by then the other would be in the log
+        put(); // An entry from the keeper would be in the log before this write.
         assertThat(lastIndex()).isEqualTo(before + 1);
         version.raise(ClusterVersion.SECOND);
         keeper.poll();
@@ -84,7 +84,7 @@ class SessionKeeperTest {
         assertThat(lastIndex()).isEqualTo(before + 3);
     }
 
-    /** A client has large previous values returned, and goes. */
+    /** A client fetches large previous values, which its session retains, and then closes. */
     @Test
     void aNodeThatClosesIsForgotten() {
         int bytes = 1 << 20;
@@ -99,7 +99,7 @@ class SessionKeeperTest {
         swaps.forEach(CompletableFuture::join);
         assertThat(rememberedBytes()).isGreaterThan(bytes);
         client.close();
-        // On a busy machine it does not wait for that to the end.
+        // On a busy machine, close() may return before the session has been removed.
         Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> rememberedBytes() < 10_000);
     }
 }

@@ -38,7 +38,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** A replica's way back, over a log and checkpoints on a disk in memory: every entry increments a counter by one. */
+/**
+ * Tests the recovery of a replica from a log and checkpoints on an in-memory disk. Every entry increments a counter.
+ */
 class ShardRecoveryTest {
 
     private static final Logger LOGGER = (Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal");
@@ -111,7 +113,7 @@ class ShardRecoveryTest {
     private void write(LogBatch batch) {
         log.submit(batch);
         while (log.step()) {
-            // until it is written
+            // Step the log until the batch is written.
         }
     }
 
@@ -119,7 +121,7 @@ class ShardRecoveryTest {
         return new LogBatch(new LogBatch.Completion() {
             @Override
             public void durable() {
-                // The test looks at what is there.
+                // The tests inspect the log directly.
             }
 
             @Override
@@ -129,7 +131,10 @@ class ShardRecoveryTest {
         });
     }
 
-    /** A log of entries up to {@code last}, committed up to {@code committed}, and checkpoints as of {@code at}. */
+    /**
+     * Writes entries up to {@code last}, commits them up to {@code committed}, and writes checkpoints at the indexes
+     * {@code at}.
+     */
     private void history(long last, long committed, long... at) throws IOException {
         start();
         LogBatch batch = batch();
@@ -180,7 +185,7 @@ class ShardRecoveryTest {
     }
 
     @Test
-    void withoutAnythingItIsNew() throws IOException {
+    void aReplicaWithoutLogOrCheckpointStartsEmpty() throws IOException {
         start();
         ShardRecovery.Recovered recovered = recover(false);
         assertThat(recovered.restored()).isEqualTo(RestoredState.empty(THREE));
@@ -200,9 +205,12 @@ class ShardRecoveryTest {
         assertThat(recovered.start().bytesSinceNewest()).isPositive();
     }
 
-    /** J1: a crash between a snapshot and the truncation of the log replayed entries on top of it. */
+    /**
+     * After a crash between a checkpoint and the truncation of the log, the entries that the checkpoint contains must
+     * not be applied again.
+     */
     @Test
-    void onlyWhatComesAfterTheCheckpointIsReplayed() throws IOException {
+    void onlyEntriesAfterTheCheckpointAreReplayed() throws IOException {
         history(20, 15, 6, 12);
         start();
         ShardRecovery.Recovered recovered = recover(false);
@@ -240,7 +248,7 @@ class ShardRecoveryTest {
     }
 
     @Test
-    void withoutAnyCheckpointTheWholeLogWillDo() throws IOException {
+    void aCompleteLogReplacesCorruptCheckpoints() throws IOException {
         history(20, 15, 6, 12);
         damage(0, ".sessions");
         damage(1, ".bucket");
@@ -264,7 +272,7 @@ class ShardRecoveryTest {
     }
 
     @Test
-    void whoHasNoPeersIsRefusedWithFileOffsetAndRemedy() throws IOException {
+    void aLostStateWithoutPeersFailsWithFileOffsetAndRemedy() throws IOException {
         history(20, 15, 6, 12);
         base(6);
         damage(0, ".sessions");
@@ -312,9 +320,9 @@ class ShardRecoveryTest {
         assertThat(restored.configurationEntries()).extracting(LogEntry::index).containsExactly(21L);
     }
 
-    /** It was made by a replica that had just been added, and had not come to the entry that says so. */
+    /** The checkpoint was written by a new replica that had not yet applied the entry that added it to the group. */
     @Test
-    void aFetchedStateOfOneThatDidNotKnowTheMembersChangesNoneOfThem() throws IOException {
+    void aSnapshotWithoutAConfigurationKeepsTheInitialMembers() throws IOException {
         history(20, 15);
         start();
         checkpointsAt(Configuration.EMPTY, 12);
@@ -325,7 +333,7 @@ class ShardRecoveryTest {
     }
 
     @Test
-    void aStateOfOneThatDidNotKnowTheMembersDoesNotHideAnEarlierOneThatDid() throws IOException {
+    void aSnapshotWithoutAConfigurationKeepsThatOfAnEarlierCheckpoint() throws IOException {
         history(20, 15);
         start();
         checkpointsAt(THREE, 6);
@@ -338,7 +346,7 @@ class ShardRecoveryTest {
     }
 
     @Test
-    void whatWasLostWithTheMemoryIsSaidAndWhetherItIsAccepted() throws IOException {
+    void recoveryReportsALossOfMemoryAndWhetherItIsAccepted() throws IOException {
         start(options().withDurability(Durability.MEMORY).withBootId(() -> "one"));
         LogBatch batch = batch().add(GROUP, new HardState(1, "a"));
         for (long i = 1; i <= 5; i++) {
@@ -352,7 +360,7 @@ class ShardRecoveryTest {
             log.close();
         }
         start(nextBoot);
-        // Others may still have it: only a leader's log shows what is lost for good.
+        // Other replicas may still have the entries. Only a leader's log shows which entries are permanently lost.
         assertThat(recover(true).restored().memoryLoss()).isEqualTo(new MemoryLoss(1, true));
         log.close();
         start(nextBoot);

@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.raft.core.Role;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How large a shard is said to be. */
+/** Tests the size that a replica reports for its shard. */
 final class ShardSizeTest {
 
     private static ReplicaStatus status(List<Snapshot> checkpoints, long bytesSince) {
@@ -18,7 +18,7 @@ final class ShardSizeTest {
     }
 
     @Test
-    void whatASplitHasTakenAwayCountsNoMoreAlthoughTheNextCheckpointIsFarOff() {
+    void dataThatWasSplitOffIsExcludedBeforeTheNextCheckpoint() {
         ReplicaStatus status =
                 status(List.of(new Snapshot(8, 1, 8_000, 1_000, 3), new Snapshot(5, 1, 5_000, 900, 3)), 2_000);
         assertThat(ShardHost.sizeBytes(status, 1_000, 4)).isEqualTo(10_000);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class SplitCleanupTest {
 
     private static final int KEYS = 5_000;
-    /** In the middle of a bucket, which is divided. */
+    /** A slot in the middle of a bucket, so that the split divides the bucket. */
     private static final int BORDER = 8_192 + StorageOptions.DEFAULTS.slotsPerBucket() / 2;
 
     private final List<ShardStateMachine> shards = new ArrayList<>();
@@ -46,7 +46,7 @@ class SplitCleanupTest {
     }
 
     @Test
-    void whatASplitLeavesIsMovedOnceTheProcessorsHaveHadTimeForMoreUrgentThings() {
+    void entriesThatASplitLeavesInASharedBucketAreMovedAfterADelay() {
         ShardStateMachine parent = ShardStateMachine.create(
                 0, 1, SlotRanges.of(0, KeySlot.COUNT - 1), StorageEngine.HEAP, StorageOptions.DEFAULTS);
         shards.add(parent);

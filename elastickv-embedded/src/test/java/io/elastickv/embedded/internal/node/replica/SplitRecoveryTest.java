@@ -35,7 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a node finds that ended at some step of a split: the rows of the table in ADR 0013. */
+/** Tests recovery after a crash at each step of a split. The cases are the rows of the table in ADR 0013. */
 class SplitRecoveryTest {
 
     private static final int PARENT = 2;
@@ -63,7 +63,10 @@ class SplitRecoveryTest {
         }
     }
 
-    /** A parent with ten increments of each key's counter by turns, a split, and two more on the left. */
+    /**
+     * Writes a parent log with ten increments that alternate between the two keys, a split, and one more increment of
+     * each key.
+     */
     @BeforeEach
     void history() throws IOException {
         openLog();
@@ -101,7 +104,7 @@ class SplitRecoveryTest {
         return new LogBatch(new LogBatch.Completion() {
             @Override
             public void durable() {
-                // The test looks at what is there.
+                // The tests inspect the log directly.
             }
 
             @Override
@@ -114,7 +117,7 @@ class SplitRecoveryTest {
     private void write(LogBatch batch) {
         log.submit(batch);
         while (log.step()) {
-            // until it is written
+            // Step the log until the batch is written.
         }
     }
 
@@ -123,7 +126,7 @@ class SplitRecoveryTest {
                 shard, 1, SlotRanges.of(0, 16383), StorageEngine.HEAP, new StorageOptions(4096, 64, 2, 64));
     }
 
-    /** Starts the node: the parent first, which may split off the child. */
+    /** Opens the log and recovers the parent, whose replay may split off the child. */
     private void startParent() throws IOException {
         openLog();
         parentCheckpoints = CheckpointDirectory.open(files, Path.of("/data/checkpoints/2"), PARENT);
@@ -153,14 +156,14 @@ class SplitRecoveryTest {
     }
 
     @Test
-    void aNewbornReplicaWaitsForNothingAndBeginsWithItsVoteForWhoeverLeadsTheFirstTerm() throws IOException {
+    void aFreshChildDoesNotWaitForTheDiskAndHasVotedForItsFirstLeader() throws IOException {
         startParent();
-        ShardRecovery.Recovered newborn = ShardRecovery.newborn(CHILD, THREE, log, child());
+        ShardRecovery.Recovered fresh = ShardRecovery.freshChild(CHILD, THREE, log, child());
         assertThat(log.group(CHILD).isUnwritten())
                 .as("nobody has waited for the disk")
                 .isTrue();
-        assertThat(newborn.restored().hardState()).isEqualTo(new HardState(1, "a"));
-        assertThat(newborn.restored().lastIndex()).isEqualTo(SPLIT_INDEX);
+        assertThat(fresh.restored().hardState()).isEqualTo(new HardState(1, "a"));
+        assertThat(fresh.restored().lastIndex()).isEqualTo(SPLIT_INDEX);
         write(batch().add(CHILD, new LogEntry(SPLIT_INDEX + 1, 1, EntryKind.NOOP, new byte[0])));
         assertThat(log.group(CHILD).hardState()).isEqualTo(new HardState(1, "a"));
         assertThat(log.group(CHILD).firstIndex()).isEqualTo(SPLIT_INDEX + 1);
@@ -168,7 +171,7 @@ class SplitRecoveryTest {
     }
 
     @Test
-    void aReplicaWhoseBeginningIsMadeAgainHasTheSameVote() throws IOException {
+    void aChildThatIsRecreatedByReplayHasTheSameVote() throws IOException {
         startParent();
         assertThat(recoverChild().restored().hardState()).isEqualTo(new HardState(1, "a"));
         assertThat(log.group(CHILD).hardState()).isEqualTo(new HardState(1, "a"));
@@ -210,7 +213,7 @@ class SplitRecoveryTest {
     }
 
     @Test
-    void theChildsOwnLogFollowsWhatTheParentMakes() throws IOException {
+    void theChildsLogIsReplayedOnTheStateFromTheParent() throws IOException {
         startParent();
         recoverChild();
         childLogs(SPLIT_INDEX + 1, SPLIT_INDEX + 3);
@@ -224,7 +227,7 @@ class SplitRecoveryTest {
     }
 
     @Test
-    void theChildsCheckpointCountsBeforeWhatTheParentMakes() throws IOException {
+    void theChildsCheckpointTakesPrecedenceOverTheStateFromTheParent() throws IOException {
         startParent();
         recoverChild();
         checkpoint(child(), childCheckpoints, 1);
@@ -262,7 +265,7 @@ class SplitRecoveryTest {
     }
 
     @Test
-    void whatTheParentMakesIsOfNoUseToALogThatBeginsLater() throws IOException {
+    void theStateFromTheParentIsIgnoredIfTheChildsLogBeginsLater() throws IOException {
         startParent();
         recoverChild();
         childLogs(SPLIT_INDEX + 1, SPLIT_INDEX + 3);

@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  * needs that log for recovery. ADR 0013 describes the order of the steps. Unless stated otherwise, the methods must be
  * called by one thread at a time.
  */
-final class ReplicaBirths {
+final class ChildReplicas {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ReplicaBirths.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ChildReplicas.class);
 
     private final String self;
     private final ReplicaRegister register;
@@ -31,13 +31,13 @@ final class ReplicaBirths {
     private final ShardFactory factory;
     private final SplitOffs splitOffs;
     private final IntConsumer requireCheckpoint;
-    private final Executor births;
+    private final Executor splitExecutor;
     private final BiConsumer<ShardHost, SplitOffs.Handed> again;
 
     /** The children that have a running replica but are not yet in the replica list on disk. */
-    private final List<SplitOffs.Handed> unkept = new ArrayList<>();
+    private final List<SplitOffs.Handed> unsaved = new ArrayList<>();
 
-    private boolean keepingFails;
+    private boolean savingFails;
 
     /**
      * Creates an instance.
@@ -48,7 +48,7 @@ final class ReplicaBirths {
      *     the children
      * @param again reopens a failed replica from the state that its parent has handed over again
      */
-    ReplicaBirths(
+    ChildReplicas(
             String self,
             ReplicaRegister register,
             Map<Integer, ShardHost> hosts,
@@ -56,7 +56,7 @@ final class ReplicaBirths {
             ShardFactory factory,
             SplitOffs splitOffs,
             IntConsumer requireCheckpoint,
-            Executor births,
+            Executor splitExecutor,
             BiConsumer<ShardHost, SplitOffs.Handed> again) {
         this.self = self;
         this.register = register;
@@ -65,7 +65,7 @@ final class ReplicaBirths {
         this.factory = factory;
         this.splitOffs = splitOffs;
         this.requireCheckpoint = requireCheckpoint;
-        this.births = births;
+        this.splitExecutor = splitExecutor;
         this.again = again;
     }
 
@@ -85,14 +85,14 @@ final class ReplicaBirths {
      * <p>The log must receive the parent's entries, including the split, before it receives the record that the split
      * is committed. The event loop submits those entries only at the end of the iteration that applied them.
      */
-    void afterTheLog(int parent, Runnable task) {
+    void afterLogSubmit(int parent, Runnable task) {
         ShardHost host = hosts.get(parent);
         if (host == null) {
             throw new RejectedExecutionException("shard " + parent + " is not here any more");
         }
         host.loop().execute(() -> {
             try {
-                births.execute(task);
+                splitExecutor.execute(task);
             } catch (RejectedExecutionException e) {
                 LOG.debug("the node is closing; the next start finds the split in the log", e);
             }
@@ -100,7 +100,7 @@ final class ReplicaBirths {
     }
 
     /** Creates and starts the replica of a shard that was just split off. Must not be called on an event loop. */
-    void born(int shard) {
+    void createChild(int shard) {
         SplitOffs.Handed handed = splitOffs.take(shard);
         if (handed == null) {
             return;
@@ -117,7 +117,7 @@ final class ReplicaBirths {
             if (present != null || running.isYetToStart(shard)) {
                 // This includes a replica that is about to start. A group must never have two replicas on one node.
                 splitOffs.hasReplica(handed);
-                if (present != null && ReplicaRevival.needsItsParent(present)) {
+                if (present != null && ReplicaReopener.needsItsParent(present)) {
                     again.accept(present, handed);
                     return;
                 }
@@ -150,11 +150,11 @@ final class ReplicaBirths {
                 }
             }
         });
-        unkept.add(handed);
+        unsaved.add(handed);
         // Save the replica list only after the start, because callers are waiting for the child's leader. If the node
         // crashes before the list is saved, replaying the parent's log creates the child again.
-        keepBorn();
-        lookAfter();
+        saveChildren();
+        checkChildren();
         LOG.info(
                 "node {}: shard {} is here, split off from shard {}: {}",
                 self,
@@ -166,33 +166,33 @@ final class ReplicaBirths {
     /**
      * Saves the replica list with the new children. After a failure, {@link #checkChildren} retries until it succeeds.
      */
-    private void keepBorn() {
+    private void saveChildren() {
         try {
             register.save();
         } catch (RuntimeException e) {
-            if (!keepingFails) {
+            if (!savingFails) {
                 LOG.error(
                         "node {}: could not record the new replicas of shards {} in the data directory. The write is"
                                 + " retried; until it succeeds, the logs of their parent shards grow. Check the disk.",
                         self,
-                        unkept.stream().map(SplitOffs.Handed::shard).toList(),
+                        unsaved.stream().map(SplitOffs.Handed::shard).toList(),
                         e);
             }
-            keepingFails = true;
+            savingFails = true;
             return;
         }
-        keepingFails = false;
-        unkept.forEach(splitOffs::hasReplica);
-        unkept.clear();
+        savingFails = false;
+        unsaved.forEach(splitOffs::hasReplica);
+        unsaved.clear();
     }
 
     /**
      * Requests checkpoints of new child replicas, and notifies each parent once its child is durable. Must be called a
      * few times a second.
      */
-    void lookAfter() {
-        if (!unkept.isEmpty()) {
-            keepBorn();
+    void checkChildren() {
+        if (!unsaved.isEmpty()) {
+            saveChildren();
         }
         for (SplitOffs.Handed handed : splitOffs.unsafe()) {
             int shard = handed.shard();

@@ -18,15 +18,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Others than nodes connect to a node: the health checks of a load balancer, browsers, and peers that stop half-way.
+ * Tests connections from clients that are not nodes: health checks of load balancers, browsers, and peers that stop
+ * during the handshake.
  */
 @Timeout(60)
-final class DoorkeeperIT {
+final class AcceptorIT {
 
-    /** If one waited for the other, these would keep a peer out for as many seconds. */
+    /** If handshakes ran one after another, each of these connections would delay a real peer by one second. */
     private static final int SILENT = 20;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     private final List<AutoCloseable> open = new ArrayList<>();
 
@@ -46,13 +47,13 @@ final class DoorkeeperIT {
 
     private Socket connect(String host, int port) throws IOException {
         Socket socket = new Socket(host, port);
-        socket.setSoTimeout((int) PATIENCE.toMillis());
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
         open.add(socket);
         return socket;
     }
 
     @Test
-    void whoeverConnectsAndSaysNothingKeepsNobodyOut() throws Exception {
+    void silentConnectionsDoNotBlockAPeer() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(2);
         PeerAddress first = addresses.get(0);
         TestNode one = start("n1", first, first);
@@ -62,11 +63,11 @@ final class DoorkeeperIT {
 
         TestNode two = start("n2", addresses.get(1), first);
 
-        await().atMost(PATIENCE).until(() -> one.channel.isConnected("n2") && two.channel.isConnected("n1"));
+        await().atMost(TIMEOUT).until(() -> one.channel.isConnected("n2") && two.channel.isConnected("n1"));
     }
 
     @Test
-    void whoeverIsNoNodeIsClosed() throws Exception {
+    void aConnectionFromAClientThatIsNotANodeIsClosed() throws Exception {
         PeerAddress address = TestNode.addresses(1).get(0);
         start("n1", address, address);
 
@@ -77,37 +78,37 @@ final class DoorkeeperIT {
     }
 
     @Test
-    void whenTooManySayNothingTheOneThatIsSilentForLongestIsClosed() throws Exception {
-        ServerSocket doorkeeper =
-                new Doorkeeper(DoorkeeperIT::waitForAWord, new TransportThreads("test"), 2 /* silent ones at most */);
-        open.add(doorkeeper);
-        doorkeeper.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    void theOldestSilentConnectionIsClosedWhenThereAreTooMany() throws Exception {
+        ServerSocket acceptor =
+                new Acceptor(AcceptorIT::echoOneByte, new TransportThreads("test"), 2 /* maxUnidentified */);
+        open.add(acceptor);
+        acceptor.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         CompletableFuture<Void> accepting = CompletableFuture.runAsync(() -> {
             try {
-                doorkeeper.accept().close();
+                acceptor.accept().close();
             } catch (IOException e) {
-                // It was closed.
+                // The acceptor was closed.
             }
         });
         List<Socket> silent = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            silent.add(connect(doorkeeper.getInetAddress().getHostAddress(), doorkeeper.getLocalPort()));
+            silent.add(connect(acceptor.getInetAddress().getHostAddress(), acceptor.getLocalPort()));
         }
 
         assertThat(isClosedByTheOther(silent.get(0))).isTrue();
         silent.get(1).getOutputStream().write('a');
         assertThat(silent.get(1).getInputStream().read()).isEqualTo('a');
-        doorkeeper.close();
+        acceptor.close();
         assertThat(isClosedByTheOther(silent.get(2))).isTrue();
-        assertThat(accepting).succeedsWithin(PATIENCE);
+        assertThat(accepting).succeedsWithin(TIMEOUT);
     }
 
-    /** Says it again. */
-    private static void waitForAWord(Socket socket) {
+    /** Reads one byte and sends it back. */
+    private static void echoOneByte(Socket socket) {
         try {
             socket.getOutputStream().write(socket.getInputStream().read());
         } catch (IOException e) {
-            // It was closed.
+            // The socket was closed.
         }
     }
 
@@ -117,7 +118,7 @@ final class DoorkeeperIT {
         } catch (java.net.SocketTimeoutException e) {
             return false;
         } catch (java.net.SocketException e) {
-            return true; // a reset: it had not read what was sent
+            return true; // a connection reset, because the other side closed with unread data
         }
     }
 }

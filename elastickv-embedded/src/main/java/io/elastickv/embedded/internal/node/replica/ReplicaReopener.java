@@ -19,19 +19,19 @@ import org.slf4j.LoggerFactory;
  * replica does no work, and the node's log must keep the entries that the replica has not applied. The delay doubles
  * after each failed attempt. Thread-safe.
  */
-final class ReplicaRevival {
+final class ReplicaReopener {
 
     /** Creates the replica that replaces a failed one. Blocks while the replica's state is read. */
     interface Opening {
         void open(ShardHost failed);
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(ReplicaRevival.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaReopener.class);
     private static final long FIRST_WAIT_NANOS = 1_000_000_000L;
     private static final int MOST_DOUBLINGS = 8;
     private static final long FORGOTTEN_NANOS = 600_000_000_000L;
 
-    private record Attempts(int count, long notBeforeNanos, boolean underWay) {}
+    private record Attempts(int count, long notBeforeNanos, boolean inProgress) {}
 
     private final String self;
     private final NodeLog log;
@@ -47,7 +47,7 @@ final class ReplicaRevival {
      * @param blocking runs the tasks that read states from disk
      * @param nanos a monotonic clock
      */
-    ReplicaRevival(String self, NodeLog log, IntConsumer deleteCheckpoints, Executor blocking, LongSupplier nanos) {
+    ReplicaReopener(String self, NodeLog log, IntConsumer deleteCheckpoints, Executor blocking, LongSupplier nanos) {
         this.self = self;
         this.log = log;
         this.deleteCheckpoints = deleteCheckpoints;
@@ -82,16 +82,16 @@ final class ReplicaRevival {
     }
 
     /** Returns whether the replica of {@code shard} is being reopened, in which case its data must not be touched. */
-    boolean isGoingOn(int shard) {
+    boolean isInProgress(int shard) {
         Attempts present = attempts.get(shard);
-        return present != null && present.underWay;
+        return present != null && present.inProgress;
     }
 
     /** Starts an attempt if one is due. If this method returns true, the caller must call {@link #open}. */
     boolean begin(int shard) {
         long now = nanos.getAsLong();
         Attempts before = attempts.get(shard);
-        if (before != null && before.underWay) {
+        if (before != null && before.inProgress) {
             return false;
         }
         if (before == null || now - before.notBeforeNanos > FORGOTTEN_NANOS) {

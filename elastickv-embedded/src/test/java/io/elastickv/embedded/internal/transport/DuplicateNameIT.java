@@ -12,9 +12,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Two processes with one name: whoever had it first, and is alive, keeps it. */
+/**
+ * Tests two processes with the same node name. The process that had the name first keeps it while that process is
+ * alive.
+ */
 @Timeout(60)
-final class NamesakeIT {
+final class DuplicateNameIT {
 
     private static final int WHO = 1;
 
@@ -25,7 +28,7 @@ final class NamesakeIT {
         nodes.forEach(TestNode::close);
     }
 
-    /** A node that answers everybody with {@code answer}. */
+    /** Starts a node that replies to every request with {@code answer}. */
     private TestNode start(ChannelConfig.Builder config, String answer) throws TransportException {
         TestNode node = new TestNode(config.build());
         nodes.add(node);
@@ -50,25 +53,25 @@ final class NamesakeIT {
     }
 
     @Test
-    void aStrangerUnderTheNameOfALiveNodeTakesNothingFromIt() throws Exception {
+    void aProcessWithTheNameOfALiveNodeDoesNotReplaceThatNode() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(3);
         List<PeerAddress> seeds = addresses.subList(0, 2);
         TestNode one = start(TestNode.config("n1", addresses.get(0), seeds), "first");
         TestNode two = start(TestNode.config("n2", addresses.get(1), seeds), "second");
         awaitConnected(one, two);
 
-        TestNode stranger = start(TestNode.config("n2", addresses.get(2), seeds), "stranger");
+        TestNode duplicate = start(TestNode.config("n2", addresses.get(2), seeds), "duplicate");
 
-        // It is heard, and answered, so that it can be told what is wrong.
+        // The duplicate's requests are answered, so that it can be informed of the conflict.
         for (int i = 0; i < 50; i++) {
-            assertThat(ask(stranger, addresses.get(0))).isEqualTo("first");
-            assertThat(ask(stranger, addresses.get(1))).isEqualTo("second");
-            stranger.channel.sendGroup("n1", 7, EncodedMessage.of("forged".getBytes(UTF_8)));
-            stranger.channel.flush();
+            assertThat(ask(duplicate, addresses.get(0))).isEqualTo("first");
+            assertThat(ask(duplicate, addresses.get(1))).isEqualTo("second");
+            duplicate.channel.sendGroup("n1", 7, EncodedMessage.of("forged".getBytes(UTF_8)));
+            duplicate.channel.flush();
             assertThat(ask(one, "n2")).isEqualTo("second");
             assertThat(ask(two, "n2")).as("to itself").isEqualTo("second");
         }
-        stranger.close();
+        duplicate.close();
         two.channel.sendGroup("n1", 7, EncodedMessage.of("real".getBytes(UTF_8)));
         two.channel.flush();
         await().untilAsserted(() -> assertThat(one.groupMessages).containsExactly("n2/7/real"));
@@ -78,7 +81,7 @@ final class NamesakeIT {
     }
 
     @Test
-    void aNodeThatMovedIsItselfAsSoonAsItsFormerLifeIsSilent() throws Exception {
+    void aMovedNodeGetsItsNameOnceThePreviousIncarnationIsGone() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(3);
         List<PeerAddress> seeds = addresses.subList(0, 2);
         TestNode one = start(TestNode.config("n1", addresses.get(0), seeds), "first");

@@ -1,0 +1,194 @@
+package io.elastickv.embedded.internal.transport;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.net.SocketException;
+import java.nio.channels.ServerSocketChannel;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.jgroups.util.DefaultSocketFactory;
+import org.jgroups.util.SocketFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The server socket of a node, which runs each handshake on a separate thread. JGroups' acceptor thread normally reads
+ * the peer's identity from each connection before it accepts the next connection. A client that connects and sends
+ * nothing, such as a port scanner or a load balancer's health check, would then block all other connections for a
+ * second. With this class, JGroups' acceptor thread only accepts connections.
+ *
+ * <p>A real peer identifies itself immediately. If too many connections have not done so, the oldest of them is closed.
+ */
+final class Acceptor extends ServerSocket {
+    private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
+
+    /** The maximum number of unfinished handshakes. Fewer peers than this connect within the same few milliseconds. */
+    private static final int MAX_UNIDENTIFIED = 64;
+
+    private static final long ERROR_PAUSE_NANOS = 100_000_000L;
+
+    private final Consumer<Socket> handshake;
+    private final TransportThreads threads;
+    private final int maxUnidentified;
+    private final Deque<Socket> unidentified = new ArrayDeque<>();
+
+    /**
+     * The socket that actually listens. It belongs to a channel, so the accepted sockets have the channels that a
+     * {@link Wire} needs.
+     */
+    private final ServerSocket listening;
+
+    /**
+     * Creates an unbound acceptor.
+     *
+     * @param handshake identifies the peer and then takes over the connection or closes it; may block until the socket
+     *     is closed
+     * @param maxUnidentified the maximum number of connections whose peer has not identified itself yet
+     */
+    Acceptor(Consumer<Socket> handshake, TransportThreads threads, int maxUnidentified) throws IOException {
+        this.handshake = handshake;
+        this.threads = threads;
+        this.maxUnidentified = maxUnidentified;
+        this.listening = ServerSocketChannel.open().socket();
+    }
+
+    /** Returns a socket factory that makes a JGroups transport listen with an acceptor. */
+    static SocketFactory factory(Consumer<Socket> handshake, TransportThreads threads) {
+        return new DefaultSocketFactory() {
+            @Override
+            public ServerSocket createServerSocket(String serviceName) throws IOException {
+                return new Acceptor(handshake, threads, MAX_UNIDENTIFIED);
+            }
+        };
+    }
+
+    /**
+     * Accepts connections until the socket is closed, and then throws. This method never returns normally, so JGroups'
+     * acceptor thread does nothing else.
+     */
+    @Override
+    public Socket accept() throws IOException {
+        while (true) {
+            Socket socket = null;
+            try {
+                socket = listening.accept();
+                Socket accepted = socket;
+                Thread thread = threads.thread("handshake", () -> runHandshake(accepted));
+                handshakeStarted(accepted);
+                thread.start();
+            } catch (IOException | RuntimeException | Error e) {
+                if (socket != null) {
+                    handshakeEnded(socket);
+                    close(socket);
+                }
+                if (isClosed()) {
+                    throw new SocketException("the node does not listen any more");
+                }
+                // For example, the process has temporarily run out of file descriptors or threads.
+                log.warn(
+                        "cannot accept a connection at {}; retrying. Check the limits on open files and threads.",
+                        getLocalSocketAddress(),
+                        e);
+                LockSupport.parkNanos(ERROR_PAUSE_NANOS);
+            }
+        }
+    }
+
+    private void runHandshake(Socket socket) {
+        try {
+            handshake.accept(socket);
+        } finally {
+            handshakeEnded(socket);
+        }
+    }
+
+    private void handshakeStarted(Socket socket) {
+        Socket oldest = null;
+        synchronized (unidentified) {
+            unidentified.addLast(socket);
+            if (unidentified.size() > maxUnidentified) {
+                oldest = unidentified.removeFirst();
+            }
+        }
+        if (oldest != null) {
+            close(oldest);
+        }
+    }
+
+    private void handshakeEnded(Socket socket) {
+        synchronized (unidentified) {
+            unidentified.remove(socket);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        listening.close();
+        List<Socket> left;
+        synchronized (unidentified) {
+            left = List.copyOf(unidentified);
+        }
+        left.forEach(Acceptor::close);
+    }
+
+    // The remaining methods are those that JGroups calls on a server socket.
+
+    @Override
+    public void bind(SocketAddress address) throws IOException {
+        listening.bind(address);
+    }
+
+    @Override
+    public void bind(SocketAddress address, int backlog) throws IOException {
+        listening.bind(address, backlog);
+    }
+
+    @Override
+    public boolean isBound() {
+        return listening.isBound();
+    }
+
+    @Override
+    public boolean isClosed() {
+        return listening.isClosed();
+    }
+
+    @Override
+    public InetAddress getInetAddress() {
+        return listening.getInetAddress();
+    }
+
+    @Override
+    public int getLocalPort() {
+        return listening.getLocalPort();
+    }
+
+    @Override
+    public SocketAddress getLocalSocketAddress() {
+        return listening.getLocalSocketAddress();
+    }
+
+    @Override
+    public void setReuseAddress(boolean on) throws SocketException {
+        listening.setReuseAddress(on);
+    }
+
+    @Override
+    public synchronized void setReceiveBufferSize(int size) throws SocketException {
+        listening.setReceiveBufferSize(size);
+    }
+
+    private static void close(Socket socket) {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            log.debug("a connection ended with an error", e);
+        }
+    }
+}
