@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.LeaseCommand;
@@ -12,124 +13,123 @@ import io.elastickv.embedded.internal.command.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.map.AgeSample.Age;
 import io.elastickv.embedded.internal.routing.Store;
 import io.elastickv.embedded.internal.watch.EntryPage;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
- * Takes a map that has grown too large down to nine tenths of its bound. Versions tell the order of writes only within
- * a shard, so each page loses the same share, its oldest. That is too coarse for a small map, of which it is therefore
- * remembered in which run each write was first seen. One run at a time.
+ * Reduces a map that exceeds its bound to 90 % of the bound by removing the oldest entries. A run reads the keys twice.
+ * The first pass samples the ages of the entries and chooses one age limit for the whole map. The second pass deletes
+ * the entries that are older than the limit. Only one operation may use an instance at a time.
  */
 final class Eviction {
-    private static final int SMALL_ENTRIES = 500;
     private static final long LEASE_MILLIS = 10_000;
-
-    private record Write(Bytes key, long version) {}
-
-    /** @param rank its place among the writes of its page, from 0 for the oldest to 1 */
-    private record Ranked(Write write, double rank) {}
-
-    final MapPages pages;
+    private static final long RENEWAL_NANOS = 1_000_000_000L;
 
     private final Store store;
+    private final MapPages pages;
+    private final WriteTimeline timeline;
     private final long maxEntries;
     private final long keptEntries;
     private final byte[] lock;
     private final Ticket ticket;
-    private Map<Write, Long> firstSeen = Map.of();
-    private long runs;
+    private long renewedNanos;
 
     Eviction(String node, Store store, SizeBounds.Bound bound) {
         this.store = store;
         this.pages = new MapPages(store, ReservedKeys.mapPrefix(bound.map()));
+        this.timeline = new WriteTimeline(store);
         this.maxEntries = bound.maxEntries();
         this.keptEntries = maxEntries - maxEntries / 10;
         this.lock = ("ekv.eviction:" + bound.map()).getBytes(UTF_8);
         this.ticket = new Ticket(UUID.randomUUID().getLeastSignificantBits(), 1, 1, LEASE_MILLIS, node);
     }
 
-    /** Under a lock, or each node would take its share of what the others have left. Gives how many it has removed. */
+    /** Adds a mark to the timeline and returns the size of the map. Must be called before {@link #run}. */
+    CompletableFuture<Long> measure() {
+        return timeline.mark().thenCompose(marked -> pages.count());
+    }
+
+    /**
+     * Evicts entries and returns their number. Returns 0 if another node is evicting. The cluster-wide lock prevents
+     * several nodes from each removing the same excess.
+     */
     CompletableFuture<Long> run() {
-        return ifHeld(
-                LeaseCommand.Action.TRY,
-                () -> pages.count()
-                        .thenCompose(this::evict)
-                        .whenComplete(
-                                (count, failure) -> Futures.ignore(send(LeaseCommand.Action.RELEASE), "a release")));
+        return acquire(LeaseCommand.Action.TRY)
+                .thenCompose(held -> held
+                        ? evict().whenComplete((count, failure) ->
+                                Futures.ignore(send(LeaseCommand.Action.RELEASE), "releasing the eviction lock"))
+                        : CompletableFuture.completedFuture(0L));
+    }
+
+    private CompletableFuture<Long> evict() {
+        AgeSample ages = new AgeSample(new SplittableRandom(ticket.id()));
+        return sumWhileLocked(page -> {
+                    page.entries().entrySet().forEach(entry -> ages.add(ageOf(entry)));
+                    return CompletableFuture.completedFuture(page.count());
+                })
+                .thenCompose(size -> size <= maxEntries
+                        ? CompletableFuture.completedFuture(0L)
+                        : delete(ages.oldest(size - keptEntries), size - keptEntries));
+    }
+
+    /** Deletes at most {@code limit} old entries. An entry that is written again in the meantime is kept. */
+    private CompletableFuture<Long> delete(Predicate<Age> isOld, long limit) {
+        AtomicLong remaining = new AtomicLong(limit);
+        return sumWhileLocked(page -> {
+            var victims = page.entries().entrySet().stream()
+                    .filter(entry -> isOld.test(ageOf(entry)))
+                    .sorted(Comparator.comparingLong(entry -> entry.getValue().version()))
+                    .limit(remaining.get())
+                    .toList();
+            remaining.addAndGet(-victims.size());
+            return Futures.all(victims.stream()
+                            .map(victim -> store.async()
+                                    .delete(
+                                            victim.getKey(),
+                                            Condition.versionIs(
+                                                    victim.getValue().version()))))
+                    .thenApply(results ->
+                            results.stream().filter(WriteResult::applied).count());
+        });
+    }
+
+    private Age ageOf(Map.Entry<Bytes, VersionedValue> entry) {
+        long version = entry.getValue().version();
+        return new Age(timeline.periodOf(KeySlot.of(entry.getKey()), version), version);
+    }
+
+    /** Applies {@code action} to each page of keys and renews the lock lease. Skips pages after the lock is lost. */
+    private CompletableFuture<Long> sumWhileLocked(Function<EntryPage, CompletableFuture<Long>> action) {
+        return pages.sum(
+                Detail.KEYS,
+                page -> System.nanoTime() - renewedNanos < RENEWAL_NANOS
+                        ? action.apply(page)
+                        : acquire(LeaseCommand.Action.RENEW)
+                                .thenCompose(
+                                        held -> held ? action.apply(page) : CompletableFuture.completedFuture(0L)));
+    }
+
+    private CompletableFuture<Boolean> acquire(LeaseCommand.Action action) {
+        long sentNanos = System.nanoTime();
+        return send(action).thenApply(result -> {
+            boolean held = ((CommandResult.Leased) result).token() > 0;
+            if (held) {
+                renewedNanos = sentNanos;
+            }
+            return held;
+        });
     }
 
     private CompletableFuture<CommandResult> send(LeaseCommand.Action action) {
         return store.write(new LeaseCommand(KeySlot.of(lock), lock, action, ticket));
-    }
-
-    private CompletableFuture<Long> ifHeld(LeaseCommand.Action action, Supplier<CompletableFuture<Long>> work) {
-        return send(action)
-                .thenCompose(result -> ((CommandResult.Leased) result).token() > 0
-                        ? work.get()
-                        : CompletableFuture.completedFuture(0L));
-    }
-
-    private CompletableFuture<Long> evict(long size) {
-        if (size <= maxEntries) {
-            return CompletableFuture.completedFuture(0L);
-        }
-        return size <= SMALL_ENTRIES ? evictOldest() : evictShare(1 - (double) keptEntries / size);
-    }
-
-    private CompletableFuture<Long> evictShare(double share) {
-        AtomicLong passed = new AtomicLong();
-        return pages.sum(Detail.KEYS, page -> {
-            long before = passed.getAndAdd(page.count());
-            long victims = Math.round(share * (double) passed.get()) - Math.round(share * (double) before);
-            return ifHeld(
-                    LeaseCommand.Action.RENEW,
-                    () -> delete(oldestFirst(page).stream().limit(victims)));
-        });
-    }
-
-    private CompletableFuture<Long> evictOldest() {
-        List<Ranked> all = new ArrayList<>();
-        return pages.sum(Detail.KEYS, page -> {
-                    all.addAll(oldestFirst(page));
-                    return CompletableFuture.completedFuture(page.count());
-                })
-                .thenCompose(size -> {
-                    long run = ++runs;
-                    firstSeen = all.stream()
-                            .collect(
-                                    Collectors.toMap(Ranked::write, entry -> firstSeen.getOrDefault(entry.write, run)));
-                    all.sort(Comparator.<Ranked>comparingLong(entry -> firstSeen.getOrDefault(entry.write, run))
-                            .thenComparingDouble(Ranked::rank));
-                    return delete(all.stream().limit(Math.max(0, size - keptEntries)));
-                });
-    }
-
-    private static List<Ranked> oldestFirst(EntryPage page) {
-        List<Write> writes = page.entries().entrySet().stream()
-                .map(entry -> new Write(entry.getKey(), entry.getValue().version()))
-                .sorted(Comparator.comparingLong(Write::version))
-                .toList();
-        return IntStream.range(0, writes.size())
-                .mapToObj(i -> new Ranked(writes.get(i), (i + 0.5) / writes.size()))
-                .toList();
-    }
-
-    /** Unless they were written again meanwhile. */
-    private CompletableFuture<Long> delete(Stream<Ranked> victims) {
-        return Futures.all(victims.map(
-                        victim -> store.async().delete(victim.write.key, Condition.versionIs(victim.write.version))))
-                .thenApply(
-                        results -> results.stream().filter(WriteResult::applied).count());
     }
 }

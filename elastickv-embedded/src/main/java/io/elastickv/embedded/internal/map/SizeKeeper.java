@@ -93,7 +93,7 @@ final class SizeKeeper {
             counted = uncounted;
         }
         long beganNanos = System.nanoTime();
-        CompletableFuture<Look> look = eviction.pages.count().thenCompose(size -> {
+        CompletableFuture<Look> look = eviction.measure().thenCompose(size -> {
             long tookNanos = System.nanoTime() - beganNanos;
             return (size <= maxEntries ? CompletableFuture.completedFuture(0L) : eviction.run())
                     .thenApply(removed -> new Look(size, removed, tookNanos));

@@ -1,0 +1,68 @@
+package io.elastickv.embedded.internal.map;
+
+import io.elastickv.embedded.internal.map.WriteTimeline.Period;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+
+/**
+ * A random sample of the ages of a map's entries, from which eviction derives the age limit for the whole map. The
+ * sample is complete for up to 16,384 entries, so memory use does not grow with the map. Not thread-safe.
+ */
+final class AgeSample {
+    private static final int CAPACITY = 16_384;
+
+    /** Identifies when an entry was last written. */
+    record Age(Period period, long version) {}
+
+    /** An age with its position among the sampled writes of its period, from 0 (oldest) to 1 (newest). */
+    private record Ranked(Age age, double rank) {}
+
+    private final RandomGenerator random;
+    private final List<Age> sample = new ArrayList<>();
+    private long seen;
+
+    AgeSample(RandomGenerator random) {
+        this.random = random;
+    }
+
+    /** Adds an entry by reservoir sampling. */
+    void add(Age age) {
+        seen++;
+        if (sample.size() < CAPACITY) {
+            sample.add(age);
+            return;
+        }
+        long position = random.nextLong(seen);
+        if (position < CAPACITY) {
+            sample.set((int) position, age);
+        }
+    }
+
+    /**
+     * Returns a predicate that accepts approximately the {@code count} oldest entries. The order of writes on different
+     * shards between the same two marks is unknown, so each of those shards contributes the same share.
+     */
+    Predicate<Age> oldest(long count) {
+        List<Ranked> ranked = new ArrayList<>();
+        for (List<Age> period :
+                sample.stream().collect(Collectors.groupingBy(Age::period)).values()) {
+            period.sort(Comparator.comparingLong(Age::version));
+            for (int i = 0; i < period.size(); i++) {
+                ranked.add(new Ranked(period.get(i), (i + 0.5) / period.size()));
+            }
+        }
+        ranked.sort(Comparator.<Ranked>comparingInt(entry -> entry.age.period.mark())
+                .thenComparingDouble(Ranked::rank));
+        List<Ranked> oldest = ranked.subList(0, (int) Math.ceil((double) count * sample.size() / seen));
+        Map<Period, Long> newestVersions = new HashMap<>();
+        oldest.forEach(entry -> newestVersions.put(entry.age.period, entry.age.version));
+        int lastMark = oldest.get(oldest.size() - 1).age.period.mark();
+        return age -> age.period.mark() < lastMark || age.version <= newestVersions.getOrDefault(age.period, 0L);
+    }
+}
