@@ -1,5 +1,6 @@
 package io.elastickv.shedlock;
 
+import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.Condition;
@@ -57,7 +58,8 @@ public final class ElastickvLockProvider implements ExtensibleLockProvider {
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
         Bytes holder = Bytes.utf8(node.name() + " " + UUID.randomUUID());
-        return new Hold(configuration, holder).take(Condition.absent());
+        Hold hold = new Hold(configuration, holder);
+        return hold.take() ? Optional.of(hold) : Optional.empty();
     }
 
     private final class Hold extends AbstractSimpleLock {
@@ -70,13 +72,16 @@ public final class ElastickvLockProvider implements ExtensibleLockProvider {
             this.holder = holder;
         }
 
-        Optional<SimpleLock> take(Condition condition) {
-            return keepFor(lockConfiguration.getLockAtMostFor(), condition) ? Optional.of(this) : Optional.empty();
+        boolean take() {
+            PutOptions options = PutOptions.defaults()
+                    .when(Condition.absent())
+                    .expireAfter(positive(lockConfiguration.getLockAtMostFor()));
+            return node.store().put(key, holder, options).applied();
         }
 
         @Override
         protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
-            return new Hold(longer, holder).take(Condition.valueIs(holder));
+            return keepFor(longer.getLockAtMostFor()) ? Optional.of(new Hold(longer, holder)) : Optional.empty();
         }
 
         @Override
@@ -87,7 +92,7 @@ public final class ElastickvLockProvider implements ExtensibleLockProvider {
             try {
                 Duration rest = Duration.between(ClockProvider.now(), lockConfiguration.getLockAtLeastUntil());
                 if (rest.toMillis() > 0) {
-                    keepFor(rest, Condition.valueIs(holder));
+                    keepFor(rest);
                 } else {
                     node.store().delete(key, Condition.valueIs(holder));
                 }
@@ -98,11 +103,18 @@ public final class ElastickvLockProvider implements ExtensibleLockProvider {
             }
         }
 
-        private boolean keepFor(Duration time, Condition condition) {
-            // ShedLock allows a duration of zero, but the store requires at least one millisecond.
-            Duration positive = Duration.ofMillis(Math.max(1, time.toMillis()));
-            PutOptions options = PutOptions.defaults().when(condition).expireAfter(positive);
-            return node.store().put(key, holder, options).applied();
+        /** Changes only the expiry of the lock, which also works on a node whose memory is full. */
+        private boolean keepFor(Duration time) {
+            Batch batch = Batch.builder()
+                    .require(key, Condition.valueIs(holder))
+                    .expire(key, positive(time))
+                    .build();
+            return node.store().execute(batch).applied();
+        }
+
+        /** Rounds up to one millisecond, because ShedLock allows a duration of zero and the store does not. */
+        private static Duration positive(Duration time) {
+            return Duration.ofMillis(Math.max(1, time.toMillis()));
         }
     }
 }

@@ -44,6 +44,9 @@ final class KeyQueue {
     private long beganMillis;
     private long lastRoundNanos;
 
+    /** The number of calls that must still be written one at a time because their shared batch was rejected. */
+    private int singleCalls;
+
     /** @param endIfEmpty sees to it that no more calls are added if none waits, and tells whether it has */
     KeyQueue(Store store, Coordinators coordinators, Bytes key, ReadConsistency firstRead, BooleanSupplier endIfEmpty) {
         this.store = store;
@@ -68,7 +71,8 @@ final class KeyQueue {
         if (spoiltRounds == 0) {
             beganMillis = coordinators.nowMillis();
         }
-        Round round = new Round(this::next);
+        Round round = new Round(this::next, singleCalls > 0);
+        singleCalls = Math.max(0, singleCalls - 1);
         CompletableFuture<Boolean> written =
                 spoiltRounds < OPTIMISTIC_ROUNDS ? attempt(round, this::write) : attemptLocked(round, deadlineNanos);
         Futures.consume(
@@ -124,10 +128,7 @@ final class KeyQueue {
         if (applied) {
             calls.forEach(KeyCall::confirm);
         } else {
-            for (int i = calls.size() - 1; i >= 0; i--) {
-                calls.get(i).writeRefused();
-                waiting.addFirst(calls.get(i));
-            }
+            requeue(calls);
         }
         // Those that were answered together are likely to come back during the next read.
         if (calls.size() > 1 || !endIfEmpty.getAsBoolean()) {
@@ -137,6 +138,13 @@ final class KeyQueue {
 
     /** Calls that have more time than the round had go on waiting. */
     private void fail(List<KeyCall<?>> calls, long deadlineNanos, Throwable failure) {
+        if (calls.size() > 1 && Futures.cause(failure) instanceof OverloadedException) {
+            // A full node rejects a batch that stores a value, but calls that only delete or read must succeed.
+            singleCalls = calls.size();
+            requeue(calls);
+            store.after(0, this::beginRound);
+            return;
+        }
         List<KeyCall<?>> failed = new ArrayList<>(calls);
         if (calls.isEmpty()) {
             waiting.removeIf(call -> call.deadlineNanos - deadlineNanos <= 0 && failed.add(call));
@@ -144,6 +152,13 @@ final class KeyQueue {
         failed.forEach(call -> call.fail(failure));
         if (!endIfEmpty.getAsBoolean()) {
             store.after(0, this::beginRound);
+        }
+    }
+
+    private void requeue(List<KeyCall<?>> calls) {
+        for (int i = calls.size() - 1; i >= 0; i--) {
+            calls.get(i).writeRefused();
+            waiting.addFirst(calls.get(i));
         }
     }
 }

@@ -21,9 +21,11 @@ final class Round {
 
     private final Supplier<Optional<KeyCall<?>>> waiting;
     private final CompletableFuture<Batch> writes = new CompletableFuture<>();
+    private final int maxCalls;
     private long endNanos;
 
-    Round(Supplier<Optional<KeyCall<?>>> waiting) {
+    Round(Supplier<Optional<KeyCall<?>>> waiting, boolean singleCall) {
+        this.maxCalls = singleCall ? 1 : MAX_CALLS;
         this.waiting = waiting;
     }
 
@@ -36,7 +38,7 @@ final class Round {
 
     /** @param here the executor of this thread, if it is a call's */
     private void goOn(Draft draft, @Nullable Executor here) {
-        while (calls.size() < MAX_CALLS && draft.bytes() < MAX_BYTES && System.nanoTime() - endNanos < 0) {
+        while (calls.size() < maxCalls && draft.bytes() < MAX_BYTES && System.nanoTime() - endNanos < 0) {
             KeyCall<?> call = waiting.get().orElse(null);
             if (call == null) {
                 break;

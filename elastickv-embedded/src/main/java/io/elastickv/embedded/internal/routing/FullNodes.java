@@ -2,8 +2,11 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.TransactionCommand;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -53,11 +56,24 @@ public final class FullNodes {
             return stores(commit.batch());
         }
         if (command instanceof Command.AtomicBatch batch) {
-            return batch.steps().stream().anyMatch(FullNodes::stores);
+            return leavesValue(batch);
         }
         return command instanceof Command.Put
                 || command instanceof Command.PutAll
                 || command instanceof Command.Increment
                 || command instanceof Command.IncrementOrCreate;
+    }
+
+    /** Returns whether the batch writes a value that no later step of the batch deletes. */
+    private static boolean leavesValue(Command.AtomicBatch batch) {
+        Set<ByteBuffer> written = new HashSet<>();
+        for (Command.Step step : batch.steps()) {
+            if (stores(step)) {
+                written.add(ByteBuffer.wrap(step.key()));
+            } else if (step instanceof Command.Delete delete && delete.condition() instanceof Precondition.Always) {
+                written.remove(ByteBuffer.wrap(step.key()));
+            }
+        }
+        return !written.isEmpty();
     }
 }

@@ -1,0 +1,46 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.OverloadedException;
+import java.time.Duration;
+
+/** Fills the memory of a test cluster through the public API, so that the nodes refuse writes. */
+public final class Ballast {
+    private static final Bytes PROBE = Bytes.utf8("ballast");
+    private static final Bytes VALUE = Bytes.copyOf(new byte[256 << 10]);
+    private static final int MAX_VALUES = 400;
+
+    private Ballast() {}
+
+    /** Starts a cluster whose nodes hold about 11 MiB of values together. */
+    public static LocalCluster smallCluster(int nodes) {
+        return LocalCluster.builder()
+                .nodes(nodes)
+                .shards(2)
+                .requestTimeout(Duration.ofSeconds(20))
+                .customize((node, builder) -> builder.memoryLimit(64L << 20))
+                .startAndAwaitReady();
+    }
+
+    /** Writes values until every node refuses writes. */
+    public static void fill(LocalCluster cluster) {
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < MAX_VALUES; i++) {
+                        cluster.store(0).put(Bytes.utf8("ballast" + i), VALUE);
+                    }
+                })
+                .isInstanceOf(OverloadedException.class);
+        await().untilAsserted(() -> cluster.running().forEach(Ballast::assertFull));
+    }
+
+    /** Asserts that the node refuses writes because its memory is full. */
+    public static void assertFull(ElastickvNode node) {
+        assertThatThrownBy(() -> node.store().put(PROBE, PROBE))
+                .isInstanceOf(OverloadedException.class)
+                .hasMessageContaining("is full");
+    }
+}
