@@ -16,13 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The network of one node: one JGroups channel, and over its connections the frames that carry group messages and
- * calls.
+ * The network endpoint of one node. It carries Raft group messages and RPCs between nodes, packed into frames. Small
+ * messages use the fast connection, which an event loop reads and writes directly (see {@link Wire}). Large messages
+ * use the bulk connection, which belongs to the node's JGroups channel. The bulk connection also carries the small
+ * messages while there is no fast connection.
  *
- * <p>Membership and views are JGroups'. What the groups say to one another does not pass through JGroups' protocols:
- * consensus tolerates loss, so it needs no second layer of sequence numbers and retransmission, and all that waits for
- * one peer, of whatever group, leaves in one frame (docs/adr/0010). Frames need no common view: a peer is reachable as
- * soon as its process is.
+ * <p>JGroups provides the TCP transport and a view of the connected processes. The view does not define the cluster's
+ * membership, which the catalog stores. Frames do not need a common view either: a peer is reachable as soon as its
+ * process is.
+ *
+ * <p>Frames bypass JGroups' protocol stack. Raft tolerates lost messages, so it needs no second layer of sequence
+ * numbers and retransmission. The small messages that are queued for a peer are sent together in one frame, whichever
+ * group they belong to (docs/adr/0010).
  *
  * <p>Thread-safe. No method blocks except {@link #start} and {@link #close}.
  */
@@ -60,7 +65,7 @@ public final class ClusterChannel implements AutoCloseable {
     private volatile boolean closed;
     private @Nullable JChannel channel;
 
-    /** Does not open anything yet: see {@link #start}. */
+    /** Creates a channel, which opens no socket until {@link #start} is called. */
     public ClusterChannel(ChannelConfig config, ChannelListener listener) {
         this(config, listener, HostNames::lookUp, SeedLinks.RESOLVE_INTERVAL_NANOS);
     }
@@ -102,7 +107,7 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Listens, looks for the seeds and installs the first view; the node may be alone in it.
+     * Starts listening, contacts the seeds and installs the first JGroups view, which may contain only this node.
      *
      * @throws TransportException if the address cannot be used
      */
@@ -119,7 +124,7 @@ public final class ClusterChannel implements AutoCloseable {
                 created = ChannelStack.create(config, tcp, seeds, links::refuses, views::isComplete, threads);
                 created.setReceiver(views);
                 channel = created;
-                // Listens from here on; frames may arrive before connect() returns.
+                // This starts listening, so frames may arrive before connect() returns.
                 created.connect(config.clusterName());
             } catch (Exception e) {
                 closed = true;
@@ -143,7 +148,7 @@ public final class ClusterChannel implements AutoCloseable {
         }
     }
 
-    /** Where this node can be reached: the configured address, with the actual port. */
+    /** Returns the address at which this node can be reached: the configured host with the actual port. */
     public PeerAddress localAddress() {
         PhysicalAddress physical = tcp.localPhysicalAddress();
         int port = physical instanceof IpAddress ip
@@ -153,8 +158,8 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * From now on frames of other clusters are dropped. All zero means "forming": then, and from those who are forming,
-     * everything is accepted.
+     * Sets the cluster id, after which frames from other clusters are dropped. An id of all zeros means that the node
+     * is still forming a cluster. A frame is always accepted if its sender or its receiver is still forming.
      */
     public void setClusterId(byte[] id) {
         if (id.length != Frames.CLUSTER_ID_BYTES) {
@@ -166,11 +171,11 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Puts a message into the outbox of a peer; it leaves with the next {@link #flush} of this thread, or earlier.
-     * Dropped, and counted, if the peer is not known or not connected, or if its outbox is full. The message must never
-     * change: a large one is encoded when it is sent.
+     * Queues a message in the outbox of a peer. The message is sent on this thread's next {@link #flush} at the latest.
+     * If the peer is unknown or not connected, or its outbox is full, the message is dropped and counted. The message
+     * must be immutable, because a large message is encoded only when it is sent.
      *
-     * @throws IllegalArgumentException if it is larger than the channel takes
+     * @throws IllegalArgumentException if the message exceeds the channel's size limit
      */
     public void sendGroup(String peer, int groupId, EncodedMessage message) {
         enqueue(peer, groupId, message, false);
@@ -204,22 +209,23 @@ public final class ClusterChannel implements AutoCloseable {
         return false;
     }
 
-    /** Hands what this thread has added to the senders. Call it at the end of an iteration of a loop. */
+    /** Sends the messages that this thread has queued. An event loop calls this method at the end of each iteration. */
     public void flush() {
         sends.flush();
     }
 
     /**
-     * Calls and answers made by this thread wait for its next {@link #flush} from now on, so that they leave together.
-     * For event loops, which flush at the end of each iteration. (The transport's own threads flush after each frame.)
+     * Makes the RPC requests and replies of the calling thread wait for its next {@link #flush}, so that they are sent
+     * together. Intended for event loops, which flush at the end of each iteration. The transport's own threads flush
+     * after each received frame.
      */
     public void batchSendsOfThisThread() {
         sends.batch();
     }
 
     /**
-     * Lets an event loop read and write connections to the peers itself: {@link WireLoop#runBy} is to be called once
-     * the loop exists.
+     * Creates the object through which an event loop reads and writes its fast connections. The caller must call
+     * {@link WireLoop#runBy} once the loop exists.
      */
     public WireLoop addLoop() {
         return new WireLoop(receiver, wires);
@@ -229,24 +235,27 @@ public final class ClusterChannel implements AutoCloseable {
         return rpc;
     }
 
-    /** Whether a frame came from this peer within the timeout. True for this node itself. */
+    /**
+     * Returns whether a frame has arrived from the peer within the failure detector's timeout. For the local node,
+     * returns true until the channel is closed.
+     */
     public boolean isConnected(String peer) {
         Link link = links.named(peer);
         return peer.equals(config.nodeName()) ? !closed : link != null && link.reachable;
     }
 
-    /** The names in JGroups' present view, this node's and those of storage-less members included. */
+    /** Returns the names in the current JGroups view, including this node and storage-less members. */
     public Set<String> view() {
         return views.names();
     }
 
-    /** Whether this peer said that it keeps no data; false if it is not known. */
+    /** Returns whether the peer has reported that it stores no data. Returns false for an unknown peer. */
     public boolean isStorageless(String peer) {
         Link link = links.named(peer);
         return link != null && link.storageless;
     }
 
-    /** The address of a peer, if it is known. */
+    /** Returns the address of a peer, or null if the peer is unknown. */
     public @Nullable PeerAddress addressOf(String peer) {
         if (peer.equals(config.nodeName())) {
             return localAddress();
@@ -255,28 +264,31 @@ public final class ClusterChannel implements AutoCloseable {
         return link == null ? null : link.peerAddress;
     }
 
-    /** The incarnation that a peer told last, or {@link Long#MIN_VALUE} if it was not heard. */
+    /** Returns the incarnation that a peer last reported, or {@link Long#MIN_VALUE} if it has reported none. */
     public long incarnationOf(String peer) {
         Link link = links.named(peer);
         return link == null ? Long.MIN_VALUE : link.incarnation;
     }
 
-    /** The last measured round trip to a peer, in nanoseconds; -1 if there is none. */
+    /** Returns the last measured round-trip time to a peer in nanoseconds, or -1 if none was measured. */
     public long roundTripNanos(String peer) {
         Link link = links.named(peer);
         return link == null ? -1 : link.roundTripNanos;
     }
 
     /**
-     * Tells the channel where a node is found, such as from the catalog. It is connected to and pinged from now on, or
-     * from when its host name is resolved.
+     * Sets the address of a node, for example from the catalog. The channel connects to the node and pings it as soon
+     * as its host name is resolved.
      */
     public void learnPeer(String name, PeerAddress address) {
 
         seedLinks.learn(name, address);
     }
 
-    /** This node is not connected to for its own sake any more, such as after it was removed from the catalog. */
+    /**
+     * Stops maintaining a connection to a node that was passed to {@link #learnPeer}, for example after the node was
+     * removed from the catalog.
+     */
     public void forgetPeer(String name) {
         seedLinks.forget(name);
         Link link = links.named(name);
@@ -285,12 +297,12 @@ public final class ClusterChannel implements AutoCloseable {
         }
     }
 
-    /** What the discovery has found. */
+    /** Returns the current result of the discovery. */
     public Discovered discovered() {
         return discovered.current();
     }
 
-    /** Which connections were refused lately, by either end, and why. */
+    /** Returns descriptions of the connections that either side has recently refused, with the reasons. */
     public List<String> refusals() {
         return handshakes.refusals();
     }
@@ -299,18 +311,18 @@ public final class ClusterChannel implements AutoCloseable {
         return stats.snapshot();
     }
 
-    /** For how long the network has been the limit since the start, in nanoseconds. */
+    /** Returns the total time during which the network was the bottleneck since the start, in nanoseconds. */
     public long saturatedNanos() {
         return monitor.saturatedNanos();
     }
 
-    /** Bytes that wait for a peer. */
+    /** Returns the number of bytes that are queued for a peer. */
     public long outboxBytes(String peer) {
         Link link = links.named(peer);
         return link == null ? 0 : link.outbox.waitingBytes();
     }
 
-    /** The main JGroups channel; null before the start. */
+    /** Returns the JGroups channel, or null before the start. */
     @Nullable
     JChannel jgroups() {
         return channel;
@@ -320,7 +332,7 @@ public final class ClusterChannel implements AutoCloseable {
         return tcp;
     }
 
-    /** Says goodbye, leaves the view and ends every call that waits. Idempotent. */
+    /** Notifies the peers of the shutdown, leaves the JGroups view, and fails all pending RPCs. Idempotent. */
     @Override
     public void close() {
         synchronized (lifecycle) {
@@ -383,7 +395,7 @@ public final class ClusterChannel implements AutoCloseable {
         }
     }
 
-    // For NodeRpc.
+    // The following methods are used by NodeRpc.
 
     ChannelConfig config() {
         return config;
@@ -424,7 +436,7 @@ public final class ClusterChannel implements AutoCloseable {
         return ip == null ? null : links.to(ip);
     }
 
-    /** Wakes the sender of a link, or leaves that to the thread's flush. */
+    /** Wakes the sender of a link, or defers the wake-up to the next flush if this thread batches its sends. */
     void send(Link link) {
         sends.send(link);
     }
@@ -448,7 +460,7 @@ public final class ClusterChannel implements AutoCloseable {
     void callbackFailed(Throwable e) {
         stats.callbackFailures.increment();
         if (callbackWarnings.pass(nanos())) {
-            log.warn("{}: a callback of the network failed", nodeName(), e);
+            log.warn("{}: a transport callback threw an exception; the transport continues", nodeName(), e);
         }
     }
 

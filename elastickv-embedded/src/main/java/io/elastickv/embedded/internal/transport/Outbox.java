@@ -7,17 +7,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The send queue for one peer. Any thread adds, one thread takes; nobody waits for more than a copy of bytes.
+ * The send queue for one peer. Any thread may add items, and one thread at a time takes them. The lock is never held
+ * for longer than it takes to copy bytes.
  *
- * <p>Small items are written at once into the frame being filled, so what several threads and groups add between two
- * sends leaves as one frame. Large items wait whole and leave in chunks, one chunk after each frame of small items, so
- * that they hold small ones up for one chunk at most. JGroups' own messages wait apart, as they are.
+ * <p>A small item is written immediately into the current frame, so the items that several threads and groups add
+ * between two sends travel in one frame. A large item is queued whole and sent in chunks. Chunks alternate with frames
+ * of small items, so a large item delays small items by at most one chunk. JGroups' own messages are queued separately
+ * and unchanged.
  *
- * <p>Small and large items are bounded apart, so that heartbeats find room while values wait. A large item may always
- * wait alone, whatever its size. Those of groups are written only when it is their turn: until then they cost no memory
- * beside that of the entries in them.
+ * <p>Small and large items have separate size limits, so that heartbeats can be queued while large values are waiting.
+ * A single large item is always accepted, whatever its size. A large group message is encoded only when its turn comes,
+ * so until then it needs no memory beyond the log entries that it refers to.
  *
- * <p>Each frame has a number; numbers grow in the order of sending. {@link PendingCalls.Call#frame} refers to them.
+ * <p>Frames are numbered in the order in which they are sent. {@link PendingCalls.Call#frame} refers to these numbers.
  */
 final class Outbox {
     private static final int FIRST_FRAME_BYTES = 4 << 10;
@@ -43,7 +45,7 @@ final class Outbox {
         this.maxBytes = maxBytes;
     }
 
-    /** A frame of small items; room for the header is left at the front. */
+    /** A frame of small items, with space reserved for the header at the front. */
     static final class OutFrame {
         final long number;
         ByteBuffer buffer;
@@ -53,13 +55,13 @@ final class Outbox {
             this.buffer = buffer;
         }
 
-        @SuppressWarnings("ByteBufferBackingArray") // allocated here, so it begins at offset 0
+        @SuppressWarnings("ByteBufferBackingArray") // This class allocates the buffer, so its array offset is 0.
         byte[] bytes() {
             return buffer.array();
         }
     }
 
-    /** A large item on its way. Its fields are used by the sending thread only. */
+    /** A large item that is queued or being sent. Only the sending thread uses its fields. */
     static final class Transfer {
         final int size;
         final PendingCalls.@Nullable Call call;
@@ -74,7 +76,7 @@ final class Outbox {
             this.call = call;
         }
 
-        /** The bytes, which are written now if they have not been. */
+        /** Returns the encoded item, and encodes it first if necessary. */
         byte[] item() {
             byte[] written = item;
             if (written == null) {
@@ -90,7 +92,7 @@ final class Outbox {
         }
     }
 
-    /** What was dropped because it could not be sent. */
+    /** Describes the items that were dropped because they could not be sent. */
     record Dropped(long lastFrame, List<Transfer> transfers, long bytes) {}
 
     boolean addGroup(int groupId, EncodedMessage m) {
@@ -187,7 +189,7 @@ final class Outbox {
         }
     }
 
-    /** Adds a message of JGroups itself. The bytes are copied. */
+    /** Adds one of JGroups' own messages. The bytes are copied. */
     synchronized boolean addJGroups(byte[] data, int offset, int length) {
         if (jgroupsBytes + length > MAX_JGROUPS_BYTES && !jgroups.isEmpty()) {
             return false;
@@ -205,7 +207,7 @@ final class Outbox {
 
     private boolean addLarge(int itemBytes, PendingCalls.@Nullable Call call, boolean now, ItemWriter writer) {
         synchronized (this) {
-            // Taken before the memory is: what does not fit is refused without having been allocated.
+            // Reserve the space before allocating, so that an item that does not fit is never allocated.
             if (largeBytes > 0 && largeBytes + itemBytes > maxBytes) {
                 return false;
             }
@@ -228,7 +230,7 @@ final class Outbox {
         return true;
     }
 
-    /** A frame with room for that many bytes, or null if the outbox is full. */
+    /** Returns a frame with room for {@code itemBytes} more bytes, or null if the outbox is full. */
     private @Nullable OutFrame roomFor(int itemBytes) {
         if (bytes + itemBytes > maxBytes) {
             return null;
@@ -255,7 +257,7 @@ final class Outbox {
         return frame;
     }
 
-    // The sending thread.
+    // The following methods are called by the sending thread.
 
     synchronized byte @Nullable [] takeJGroups() {
         byte[] message = jgroups.poll();
@@ -265,7 +267,10 @@ final class Outbox {
         return message;
     }
 
-    /** The next frame of small items, its limit at its end, or null. Give it back with {@link #recycle}. */
+    /**
+     * Removes and returns the next frame of small items, flipped for reading, or returns null if there is none. The
+     * caller should pass the frame to {@link #recycle} after sending it.
+     */
     synchronized @Nullable OutFrame takeFrame() {
         OutFrame frame = sealed.poll();
         if (frame == null) {
@@ -289,15 +294,15 @@ final class Outbox {
         return transfers.peek();
     }
 
-    /** A transfer is over, one way or the other. */
+    /** Removes a transfer that has completed or failed. */
     synchronized void endTransfer(Transfer transfer) {
-        if (transfers.peek() == transfer) { // or it was dropped meanwhile
+        if (transfers.peek() == transfer) { // The transfer may have been dropped in the meantime.
             transfers.remove();
             largeBytes -= transfer.size;
         }
     }
 
-    /** Whether a large item or a message of JGroups waits. */
+    /** Returns whether a large item or a JGroups message is queued. */
     synchronized boolean hasMoreThanFrames() {
         return !transfers.isEmpty() || !jgroups.isEmpty();
     }
@@ -310,7 +315,10 @@ final class Outbox {
         return bytes + largeBytes;
     }
 
-    /** Drops everything that waits. Any thread; but only the sending thread may conclude what was not sent. */
+    /**
+     * Drops all queued items. Any thread may call this method, but only the sending thread may conclude from the result
+     * that an item was not sent.
+     */
     synchronized Dropped dropAll() {
         List<Transfer> lost = new ArrayList<>(transfers);
         long lostBytes = bytes + largeBytes;

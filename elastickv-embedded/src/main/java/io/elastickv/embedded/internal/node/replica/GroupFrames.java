@@ -16,20 +16,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of one replica as they travel: what the transport knows of sender and receiver are nodes, so a message
- * names their keys as members of the group. What is for another replica than the one that is here, such as the one that
- * was lost with the node's former directory, is not delivered: answers to it are not this one's to count.
+ * Adds the addresses of sender and receiver to the Raft messages of one replica, and checks the addresses of received
+ * messages. The transport identifies only nodes, so each message also carries the replica keys that identify the two
+ * group members. A message for another replica on this node is not delivered. For example, this replica must not count
+ * a reply to a replica that was lost with the node's previous data directory.
  *
  * <pre>
  * length of the sender's key u8 | key | length of the receiver's key u8 | key | message      (keys: UTF-8)
  * </pre>
  *
- * <p>{@link #frame} and {@link #nodeOf} belong to the group's loop, {@link #sender} is thread-safe. No texts are made
- * per message.
+ * <p>{@link #frame} and {@link #nodeOf} must be called on the group's event loop. {@link #sender} is thread-safe. No
+ * strings are allocated per message.
  */
 public final class GroupFrames {
 
-    /** More members than any group has at a time; those of before are forgotten now and then. */
+    /**
+     * The size limit of the address caches, which is larger than any group. Clearing a full cache drops former members.
+     */
     private static final int MOST_KNOWN = 64;
 
     private record Address(String node, byte[] key) {}
@@ -40,7 +43,7 @@ public final class GroupFrames {
     private final Map<String, Address> addresses = new HashMap<>();
     private volatile Sender[] senders = {};
 
-    /** The frames of the replica that is {@code self} in its group. */
+    /** Creates the framing for the replica whose member id is {@code self}. */
     public GroupFrames(String self) {
         this.self = key(self);
     }
@@ -48,7 +51,7 @@ public final class GroupFrames {
     private static byte[] key(String member) {
         byte[] key = MemberId.key(member).getBytes(UTF_8);
         if (key.length > 255) {
-            throw new IllegalArgumentException("member " + member + ": a key has at most 255 bytes");
+            throw new IllegalArgumentException("member " + member + ": the replica key is longer than 255 bytes");
         }
         return key;
     }
@@ -68,12 +71,14 @@ public final class GroupFrames {
         };
     }
 
-    /** The node that {@code member} is on. */
+    /** Returns the node that hosts {@code member}. */
     String nodeOf(String member) {
         return address(member).node;
     }
 
-    /** {@code message} for {@code member}, encoded straight into the frame that carries it. */
+    /**
+     * Returns {@code message} addressed to {@code member}. The result is encoded directly into the transport's frame.
+     */
     EncodedMessage frame(String member, RaftMessage message) {
         return new Frame(self, address(member).key, message);
     }
@@ -91,10 +96,10 @@ public final class GroupFrames {
     }
 
     /**
-     * Takes the addresses off a message of node {@code from}.
+     * Reads the addresses at the start of a message from the node {@code from}.
      *
-     * @param payload is at the message itself afterwards
-     * @return the member that sent it; null if it is for another replica than this one
+     * @param payload the received bytes; on return, the buffer is positioned at the Raft message
+     * @return the member that sent the message, or null if the message is for another replica
      * @throws MalformedMessageException if the addresses cannot be read
      */
     @Nullable

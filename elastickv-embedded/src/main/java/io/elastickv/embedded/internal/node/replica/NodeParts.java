@@ -34,7 +34,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
-/** Makes the parts of replicas in a real node. */
+/** Creates the parts of replicas for a real node, as opposed to a simulated one. */
 public record NodeParts(
         NodeConfig config,
         NodeDirectory directory,
@@ -107,7 +107,10 @@ public record NodeParts(
                 request, frames, group, machine, own, new ShardEndpoint(group, machine, threads.readers()));
     }
 
-    /** By the directory, since the catalog may have no leader either. */
+    /**
+     * Returns the command that marks a loss of memory in the log, if the cluster version supports it. The version is
+     * read from the data directory, because the catalog may have no leader either.
+     */
     private Optional<byte[]> lossMarker(long wallMillis) {
         return directory.requiredVersion() < ClusterVersion.SECOND
                 ? Optional.empty()
@@ -118,7 +121,8 @@ public record NodeParts(
         RaftConfig defaults = RaftConfig.of(memberId);
         long electionNanos = config.consensus().electionTimeout().toNanos();
         long heartbeatNanos = Math.max(10_000_000L, electionNanos / 10);
-        // Heartbeats renew it, even if one is lost; and nobody waits for long after a crash.
+        // A leader lease lasts three heartbeat intervals: long enough to survive a lost heartbeat, and short enough
+        // that a new leader does not wait long after a crash.
         LeaseTimes leases = config.consensus().leaseReads()
                 ? new LeaseTimes(
                         Math.min(3 * heartbeatNanos, LeaseMark.LONGEST_LEASE_NANOS), LeaseMark.LONGEST_LEASE_NANOS)
@@ -133,7 +137,7 @@ public record NodeParts(
                 MemoryLimits.HERE.inFlightBytes(),
                 defaults.maxUncommittedEntries(),
                 MemoryLimits.HERE.uncommittedBytes(),
-                // Followers further behind are sent what the log has.
+                // Followers that are further behind than this cache receive entries from the log on disk.
                 Math.max(LEAST_CACHE_BYTES, MemoryLimits.HERE.cachedBytes() / replicasHere),
                 birth.preferredLeader().equals(config.name()) ? memberId : null,
                 leases,
@@ -158,7 +162,7 @@ public record NodeParts(
 
     private static void awaitEnd(ExecutorService pool) {
         try {
-            pool.awaitTermination(1, TimeUnit.SECONDS); // nothing is left to be done, the threads only have to go
+            pool.awaitTermination(1, TimeUnit.SECONDS); // All tasks have finished, so the threads only need to exit.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
