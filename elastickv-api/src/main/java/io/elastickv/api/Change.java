@@ -3,30 +3,41 @@ package io.elastickv.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One event of a {@link Watch}.
+ * An event of a {@link Watch}. Check the kind before using the key or the value, because every subscriber can receive
+ * every kind of event.
  *
- * @param kind what has happened
- * @param key null for {@code RESET} and {@code SYNCED}
- * @param value the new one for {@code PUT}, otherwise null
- * @param version of the change; never less than that of the key's change before. 0 without a key
- * @param cursor from where a watch goes on with the next event
+ * <pre>{@code
+ * if (change.kind() == Change.Kind.PUT) {
+ *     System.out.println(change.key() + " = " + change.value());
+ * }
+ * }</pre>
+ *
+ * @param <K> the type of the key
+ * @param <V> the type of the value
+ * @param kind the kind of event
+ * @param key the changed key, or null for {@code RESET} and {@code SYNCED}
+ * @param value the new value for {@code PUT}, or null for all other kinds
+ * @param version the version of the change, which is never less than the version of the key's previous change; 0 for
+ *     {@code RESET} and {@code SYNCED}
+ * @param cursor the position after this event; pass it to {@link Watch#from} to resume with the next event
  */
 public record Change<K, V>(
         Kind kind, @Nullable K key, @Nullable V value, long version, WatchCursor cursor) {
-    /** What has happened. */
+    /** The kinds of events. */
     public enum Kind {
-        /** The key was written. A change of its expiry alone is none. */
+        /** The key was written. Changing only the expiry of a key causes no event. */
         PUT,
         /** The key was deleted. */
         DELETE,
-        /** The key has expired. */
+        /** The key expired and was removed. */
         EXPIRE,
         /**
-         * Changes are missing: forget all. The present state follows as {@code PUT}s, mixed with the changes that
-         * happen meanwhile, then {@code SYNCED}.
+         * Changes may have been missed, so the subscriber must discard the state that it built from earlier events. The
+         * current state follows as {@code PUT} events, mixed with the changes that happen in the meantime, and ends
+         * with {@code SYNCED}.
          */
         RESET,
-        /** The state after a {@code RESET} is complete. */
+        /** The state that followed a {@code RESET} has been delivered completely. */
         SYNCED
     }
 }

@@ -1,48 +1,136 @@
 package io.elastickv.api;
 
 import java.util.concurrent.Flow;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * The changes of a key, a prefix or a map: those of each key in order, and each once, whatever happens to leaders and
- * shards. No order holds between keys. History is bounded; who has fallen behind it gets {@link Change.Kind#RESET},
- * never a silent gap.
+ * A stream of the changes to a key, to the keys with a prefix, or to a map.
  *
- * <p>Each subscriber begins at the moment of its subscription, which blocks until that is fixed, unless {@link #from}
- * or {@link #withState} say otherwise. It is called on the node's callback executor, one event after the other, and may
- * take its time: writers never wait for it. It waits out any outage, and gets an error only when the node ends or a
- * value cannot be read. Immutable.
+ * <pre>{@code
+ * Watch.Registration registration = prices.watch().continueOnError().listen(change -> {
+ *     switch (change.kind()) {
+ *         case PUT -> mirror.put(change.key(), change.value());
+ *         case DELETE, EXPIRE -> mirror.remove(change.key());
+ *         case RESET -> mirror.clear();
+ *         case SYNCED -> System.out.println("The mirror is complete.");
+ *     }
+ * });
+ * }</pre>
+ *
+ * <p>The changes to each key are delivered in order and exactly once, even when leaders change or shards split, merge
+ * or move. Changes to different keys have no defined order. The cluster keeps a limited history of changes. A
+ * subscriber that needs changes that are no longer in the history receives {@link Change.Kind#RESET} and the current
+ * state, so changes are never skipped silently.
+ *
+ * <p>Unless {@link #from} or {@link #withState} is used, a subscriber starts at the time of its subscription.
+ * {@code listen} and {@code subscribe} then block until the watch is registered in the cluster, and every later write
+ * is delivered. If the cluster is not available within the request timeout, for example because it has not formed yet,
+ * the methods return normally. The subscriber then starts as if {@link #withState} had been used, and receives the
+ * state as soon as the cluster is available. Further subscriptions during the same outage return without waiting.
+ *
+ * <p>A subscriber is called on the node's callback executor, with one event at a time. A slow subscriber never delays
+ * writers. A subscription survives outages of any length. It fails only if the node is closed or fails, if a key or
+ * value cannot be decoded (see {@link #skipUnreadable}), or if the subscriber throws (see {@link #continueOnError()}).
+ *
+ * <p>A watch is immutable and thread-safe, and can have any number of subscribers.
+ *
+ * @param <K> the type of the keys
+ * @param <V> the type of the values
  */
 public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
-    /** A listener's subscription. */
+    /** The subscription of a listener. */
     interface Registration extends AutoCloseable {
-        /** No event begins to be delivered after this. Idempotent. */
+        /**
+         * Ends the subscription. A delivery that is in progress may finish, but no further delivery starts. Calling
+         * this method again has no effect.
+         */
         @Override
         void close();
     }
 
     /**
-     * Goes on behind a cursor. One of another cluster, as after a restore, gives a reset.
+     * Returns a watch whose subscribers start with the first change after the cursor. If the cursor is too old, or
+     * comes from another cluster (for example after a restore), subscribers start with {@link Change.Kind#RESET}.
      *
-     * @throws IllegalArgumentException if it is damaged, or of another watch
+     * @param cursor a cursor from {@link Change#cursor()}, {@link #now()} or {@link WatchCursor#of}
+     * @return the new watch
+     * @throws IllegalArgumentException if the cursor is damaged or belongs to a watch on other keys
      */
     Watch<K, V> from(WatchCursor cursor);
 
-    /** Begins with a reset, so with the present state. */
+    /**
+     * Returns a watch whose subscribers start with the current state. They receive {@link Change.Kind#RESET}, a
+     * {@link Change.Kind#PUT} for each entry, and {@link Change.Kind#SYNCED}. Subscribing to the new watch never
+     * blocks.
+     *
+     * @return the new watch
+     */
     Watch<K, V> withState();
 
-    /** Leaves out each change whose key or value cannot be read, and tells of it, instead of ending. */
-    Watch<K, V> skipUnreadable(Consumer<? super CodecException> told);
+    /**
+     * Returns a watch that skips each change whose key or value cannot be decoded. By default, such a change ends the
+     * subscription.
+     *
+     * @param handler receives the exception for each skipped change; if the handler throws, the subscription ends
+     * @return the new watch
+     */
+    Watch<K, V> skipUnreadable(Consumer<? super CodecException> handler);
 
-    /** The cursor of this moment; history is kept from now on. Blocks. */
+    /**
+     * Returns a watch that logs each exception of a listener and continues with the next event. The log message names
+     * the watch and the key. In all other respects, this method is like {@link #continueOnError(BiConsumer)}.
+     *
+     * @return the new watch
+     * @throws UnsupportedOperationException if the implementation does not override this method
+     */
+    default Watch<K, V> continueOnError() {
+        throw new UnsupportedOperationException("continueOnError");
+    }
+
+    /**
+     * Returns a watch that reports each exception of a listener and continues with the next event. The failed event is
+     * not delivered again. By default, an exception ends the subscription. An {@link Error} always ends it.
+     *
+     * <p>The option applies to {@code listen} only, because a {@link Flow.Subscriber} is not allowed to throw.
+     *
+     * @param handler receives the event and the exception, on the listener's thread; if the handler throws, the
+     *     subscription ends
+     * @return the new watch
+     * @throws UnsupportedOperationException if the implementation does not override this method
+     */
+    default Watch<K, V> continueOnError(BiConsumer<? super Change<K, V>, ? super Exception> handler) {
+        throw new UnsupportedOperationException("continueOnError");
+    }
+
+    /**
+     * Returns the cursor after the latest change, and makes the cluster record the following changes. Blocks until the
+     * watch is registered.
+     *
+     * @return a cursor for {@link #from}
+     * @throws ElastickvException if the watch cannot be registered within the request timeout
+     */
     WatchCursor now();
 
-    /** As {@link #listen(Consumer, Consumer)}; the error is logged. */
+    /**
+     * Subscribes a listener. If the subscription fails while the node is running, the failure is logged.
+     *
+     * @param listener receives the events
+     * @return the registration, which ends the subscription when it is closed
+     * @throws ElastickvException if the call has to register the watch, and the node has stopped or the calling thread
+     *     is interrupted
+     */
     Registration listen(Consumer<? super Change<K, V>> listener);
 
     /**
-     * Subscribes a listener. If it throws, that ends the subscription and is given to {@code onError}, as is any other
-     * end but a close.
+     * Subscribes a listener and a handler for the failure of the subscription. An exception from the listener ends the
+     * subscription, unless {@link #continueOnError()} is used.
+     *
+     * @param listener receives the events
+     * @param onError receives the failure that ended the subscription; it is not called when the registration is closed
+     * @return the registration, which ends the subscription when it is closed
+     * @throws ElastickvException if the call has to register the watch, and the node has stopped or the calling thread
+     *     is interrupted
      */
     Registration listen(Consumer<? super Change<K, V>> listener, Consumer<? super Throwable> onError);
 }

@@ -34,6 +34,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class WatchIT extends ServicesFixture {
     /** Asks for each event when the test does. */
@@ -231,6 +233,42 @@ final class WatchIT extends ServicesFixture {
             }
             assertThat(seen).containsExactlyInAnyOrderElementsOf(keys);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"created:", "ekv:map:created:"})
+    void keysThatAreCreatedWhileTheStateIsReadAreDelivered(String prefix) throws Exception {
+        Set<Bytes> expected = new HashSet<>(putKeys(prefix + "old", 1_200, 4 << 10));
+        Set<Bytes> seen = new HashSet<>();
+        try (var reader = new Reader<>(client.watchPrefix(b(prefix)).withState())) {
+            assertThat(reader.next().kind()).isEqualTo(Change.Kind.RESET);
+            int events = 0;
+            for (var change = reader.next(); change.kind() != Change.Kind.SYNCED; change = reader.next()) {
+                assertThat(seen.add(change.key())).as("delivered once").isTrue();
+                if (events++ % 150 == 0 && events < 1_200) {
+                    expected.addAll(putKeys(prefix + "new" + events + "-", 100, 1));
+                }
+            }
+            reader.subscription.join().request(Long.MAX_VALUE);
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                while (!reader.changes.isEmpty()) {
+                    seen.add(reader.changes.remove().key());
+                }
+                assertThat(expected.stream().filter(key -> !seen.contains(key)).count())
+                        .as("keys that were never delivered")
+                        .isZero();
+            });
+        } finally {
+            node.store().clear();
+        }
+    }
+
+    private List<Bytes> putKeys(String prefix, int count, int valueBytes) {
+        List<Bytes> keys =
+                IntStream.range(0, count).mapToObj(i -> b(prefix + i)).toList();
+        Bytes value = Bytes.copyOf(new byte[valueBytes]);
+        keys.stream().map(key -> node.asyncStore().put(key, value)).toList().forEach(CompletableFuture::join);
+        return keys;
     }
 
     @Test

@@ -4,11 +4,14 @@ import static java.util.Objects.requireNonNull;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Watch;
+import io.elastickv.api.WatchCursor;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -45,6 +48,9 @@ final class Subscription<K, V> {
     private final Map<Bytes, Bytes> known = new HashMap<>();
     private boolean resetting;
 
+    /** True until the first state is complete, if the listener was registered while the cluster was unavailable. */
+    private volatile boolean startsLate;
+
     private volatile Watch.@Nullable Registration registration;
 
     @SuppressWarnings("unchecked") // A listener only consumes keys and values.
@@ -74,18 +80,38 @@ final class Subscription<K, V> {
     }
 
     void start() {
-        Watch<Bytes, Bytes> watch = needsOld ? store.map.watch().withState() : store.map.watch();
+        Watch<Bytes, Bytes> changes = store.map.watch();
         try {
+            Optional<WatchCursor> now = register(changes);
+            startsLate = now.isEmpty();
+            Watch<Bytes, Bytes> watch = needsOld || now.isEmpty() ? changes.withState() : changes.from(now.get());
             registration = watch.listen(this::watched, failure -> {
                 synced.completeExceptionally(failure);
                 LOG.warn("A listener of cache {} has lost its watch", cache.getName(), failure);
             });
-            if (needsOld) {
+            if (needsOld && now.isPresent()) {
                 synced.orTimeout(Calls.PATIENCE_SECONDS, TimeUnit.SECONDS).join();
             }
         } catch (RuntimeException e) {
             close();
             throw new CacheException("cannot listen to cache " + cache.getName(), e);
+        }
+    }
+
+    /** Registers the watch and returns its cursor, or nothing if the cluster is not available yet. */
+    private Optional<WatchCursor> register(Watch<Bytes, Bytes> changes) {
+        try {
+            return Optional.of(changes.now());
+        } catch (UnavailableException e) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw e;
+            }
+            LOG.warn(
+                    "A listener of cache {} will start when the cluster is available. It receives no events for the"
+                            + " changes that other nodes make before then. Reason: {}",
+                    cache.getName(),
+                    e.getMessage());
+            return Optional.empty();
         }
     }
 
@@ -110,7 +136,7 @@ final class Subscription<K, V> {
         try {
             switch (change.kind()) {
                 case RESET -> {
-                    if (!needsOld || synced.isDone()) {
+                    if (!startsLate && (!needsOld || synced.isDone())) {
                         LOG.warn("A listener of cache {} has missed events", cache.getName());
                     }
                     resetting = true;
@@ -118,6 +144,7 @@ final class Subscription<K, V> {
                 }
                 case SYNCED -> {
                     resetting = false;
+                    startsLate = false;
                     synced.complete(true);
                 }
                 case PUT -> written(requireNonNull(change.key()), requireNonNull(change.value()));
@@ -139,7 +166,9 @@ final class Subscription<K, V> {
         boolean gone = type == EventType.REMOVED || type == EventType.EXPIRED;
         Bytes old = needsOld && !gone ? known.put(key, stored) : known.remove(key);
         boolean told = synchronous && envelope.origin() == store.origin && type != EventType.EXPIRED;
-        if (!resetting && !told) {
+        // This cache's first writes can overtake a late registration, and then arrive as part of the state.
+        boolean isEvent = !resetting || (startsLate && envelope.origin() == store.origin);
+        if (isEvent && !told) {
             deliver(type, key, gone ? old : stored, type == EventType.CREATED ? null : old);
         }
     }

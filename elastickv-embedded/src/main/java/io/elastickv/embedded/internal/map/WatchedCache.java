@@ -6,6 +6,7 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.NearCache;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.watch.KeyWatch;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -13,9 +14,9 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link NearCache}: the entries that were used last, each dropped by its next change. */
+/** A {@link NearCache} that keeps the most recently used entries and removes an entry when its key changes. */
 final class WatchedCache<K, V> implements NearCache<K, V> {
-    /** In the cache before its read begins, so that a change meanwhile drops it. */
+    /** A cell is cached before its value is read, so that a change during the read removes the cell. */
     private static final class Cell<V> {
         volatile @Nullable Read<V> read;
     }
@@ -25,10 +26,13 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
     private final DistributedMap<K, V> map;
     private final Map<Bytes, Cell<V>> cells;
     private final Watch.Registration registration;
+
+    /** True between RESET and SYNCED. Changes may be missed during that time, so nothing is cached. */
     private volatile boolean resetting;
+
     private volatile boolean ended;
 
-    WatchedCache(DistributedMap<K, V> map, int maxEntries, Watch<Bytes, Bytes> changes) {
+    WatchedCache(DistributedMap<K, V> map, int maxEntries, KeyWatch<Bytes, Bytes> changes) {
         if (maxEntries < 1) {
             throw new IllegalArgumentException("maxEntries = " + maxEntries + ": must be positive");
         }
@@ -39,7 +43,8 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
                 return size() > maxEntries;
             }
         });
-        this.registration = changes.listen(this::changed, failure -> ended = true);
+        // Without a cluster the watch starts with a reset, so reads bypass the cache until the watch is registered.
+        this.registration = changes.withoutWaitingForCluster().listen(this::changed, failure -> ended = true);
     }
 
     private void changed(Change<Bytes, Bytes> change) {

@@ -118,6 +118,15 @@ public final class Store {
                         .toList();
     }
 
+    /** Returns whether the node is in a cluster and knows a leader for each shard that owns some of these slots. */
+    public boolean knowsLeadersOf(SlotRange slots) {
+        RouteTable table = router.table();
+        return table != null
+                && table.runs().stream()
+                        .filter(run -> run.last() >= slots.first() && run.first() <= slots.last())
+                        .allMatch(run -> run.owner().leader() != null);
+    }
+
     /** Blocks for what {@code call} begins with the store that it is given; see {@link CallerThread}. */
     public <T> T await(boolean changes, Function<Store, CompletableFuture<T>> call) {
         CallerThread.checkMayBlock();

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.watch;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.CursorRange;
 import io.elastickv.embedded.internal.command.KeySelector;
@@ -26,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks shards for changes, for all watches of a node. Subscribers that are at the same place share one query.
+ * Polls the shards for the changes of all watches of a node. Subscribers that are at the same position share one query.
  * Thread-safe.
  */
 public final class ChangePolls {
@@ -34,10 +35,10 @@ public final class ChangePolls {
 
     static final long RETRY_NANOS = 100_000_000L;
 
-    /** Whatever the application has chosen for its calls: a poll waits for a second. */
+    /** A shard holds a poll for up to a second, so polls cannot use the application's request timeout. */
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Told once, of news or that the cursor is too old; or that the node has ended. */
+    /** Is notified once: of new changes, of a cursor that is too old, or of the node's shutdown. */
     record Receiver(BooleanSupplier wanted, Consumer<Changes> answer, Consumer<Throwable> end) {}
 
     private record Place(UUID watch, List<CursorRange> ranges) {}
@@ -47,7 +48,10 @@ public final class ChangePolls {
     private final Supplier<String> clusterId;
     private final Map<Place, List<Receiver>> polls = new HashMap<>();
 
-    /** @param listeners calls the subscribers */
+    /** Whether a subscriber has waited for the cluster in vain since a cursor was last obtained. */
+    private volatile boolean waitTimedOut;
+
+    /** @param listeners the executor that calls the subscribers */
     public ChangePolls(Store store, Executor listeners, Supplier<String> clusterId) {
         this.listeners = listeners;
         this.store = store.withTimeout(POLL_TIMEOUT);
@@ -62,21 +66,41 @@ public final class ChangePolls {
         return store;
     }
 
-    /** Empty until the node is in its cluster. */
+    /** Returns the cluster ID, which is empty until the node has joined its cluster. */
     String clusterId() {
         return clusterId.get();
     }
 
-    /** The cursor behind the latest changes. */
-    CompletableFuture<Cursor> now(Store by, KeySelector keys) {
+    private static SlotRange slotsOf(KeySelector keys) {
         int first = keys.exact() ? KeySlot.of(keys.bytes()) : 0;
-        int last = keys.exact() ? first : KeySlot.COUNT - 1;
-        return Futures.all(by.byOwner(first, last).stream()
+        return new SlotRange(first, keys.exact() ? first : KeySlot.COUNT - 1);
+    }
+
+    /** Returns whether this node knows a leader for each shard that can contain the keys. */
+    boolean isServing(KeySelector keys) {
+        return store.knowsLeadersOf(slotsOf(keys));
+    }
+
+    boolean hasWaitTimedOut() {
+        return waitTimedOut;
+    }
+
+    void noteWaitTimedOut() {
+        waitTimedOut = true;
+    }
+
+    /** Registers the watch where necessary and returns the cursor after the latest changes. */
+    CompletableFuture<Cursor> now(Store by, KeySelector keys) {
+        SlotRange watched = slotsOf(keys);
+        return Futures.all(by.byOwner(watched.first(), watched.last()).stream()
                         .map(slots -> heads(by, keys, slots.first(), slots.last(), new ArrayList<>())))
-                .thenApply(all -> new Cursor(
-                        clusterId(),
-                        Feeds.idOf(keys).getMostSignificantBits(),
-                        all.stream().flatMap(List::stream).toList()));
+                .thenApply(all -> {
+                    waitTimedOut = false;
+                    return new Cursor(
+                            clusterId(),
+                            Feeds.idOf(keys).getMostSignificantBits(),
+                            all.stream().flatMap(List::stream).toList());
+                });
     }
 
     private static CompletableFuture<List<CursorRange>> heads(
@@ -130,7 +154,7 @@ public final class ChangePolls {
                     }
                 },
                 failure -> {
-                    LOG.debug("no changes of slot {} can be read now", query.slot(), failure);
+                    LOG.debug("the changes of slot {} could not be read; retrying", query.slot(), failure);
                     if (store.hasEnded()) {
                         take(place).forEach(receiver -> receiver.end.accept(failure));
                     } else {

@@ -22,16 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the changes for one subscriber, with one poll for each shard. All methods run as tasks of its
- * {@link Delivery}.
+ * Fetches the changes for one subscriber, with one long poll for each shard. All methods run as tasks of the
+ * subscriber's {@link Delivery}.
  */
 final class ChangeStream<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeStream.class);
 
-    /** Polls divide with their shards and do not join again; so they are all begun anew now and then. */
+    /** A poll is divided when its shard splits, but polls are never merged. All polls restart after this time. */
     private static final long REGROUP_NANOS = 600_000_000_000L;
 
-    /** Or sooner, as each piece of a merge divides one. */
+    /** All polls also restart after this many divisions, because each merge chunk divides a poll. */
     private static final int REGROUP_DIVISIONS = 8;
 
     private final ChangePolls polls;
@@ -40,16 +40,16 @@ final class ChangeStream<K, V> {
     private final Decoder<K, V> decoder;
     private final Delivery<Change<K, V>> delivery;
 
-    /** Behind what was delivered. */
+    /** The position after the last delivered change. */
     private Cursor cursor;
 
-    /** From a reset until the state is complete. */
+    /** The progress of sending the state. Null except between RESET and SYNCED. */
     private @Nullable StateProgress state;
 
-    /** Replaced when the answers to all polls under way are of no use any more. */
-    private volatile Object round = new Object();
+    /** Identifies the current set of requests. Replacing the object discards the responses that are in flight. */
+    private volatile Object generation = new Object();
 
-    private long roundNanos;
+    private long generationNanos;
     private int divisions;
 
     ChangeStream(
@@ -70,7 +70,7 @@ final class ChangeStream<K, V> {
         if (cursor.ranges().isEmpty() || isOfAnotherCluster()) {
             reset();
         } else {
-            newRound();
+            newGeneration();
             pollEachShard(0, KeySlot.COUNT - 1);
         }
     }
@@ -80,14 +80,14 @@ final class ChangeStream<K, V> {
         return !here.isEmpty() && !here.equals(cursor.clusterId());
     }
 
-    private void newRound() {
-        round = new Object();
-        roundNanos = System.nanoTime();
+    private void newGeneration() {
+        generation = new Object();
+        generationNanos = System.nanoTime();
         divisions = 0;
         delivery.dropBacklog();
     }
 
-    /** At once: one that does not answer must not hold up the others. */
+    /** Polls the shards in parallel, so that an unresponsive shard does not delay the others. */
     private void pollEachShard(int from, int to) {
         List<CursorRange> watched = cursor.ranges();
         int first = Math.max(from, watched.get(0).first());
@@ -96,10 +96,10 @@ final class ChangeStream<K, V> {
     }
 
     private void poll(int first, int last, boolean large) {
-        Object asked = round;
-        long askedNanos = System.nanoTime();
-        BooleanSupplier wanted = () -> round.equals(asked) && !delivery.isCancelled();
-        Consumer<Changes> take = answer -> submit(asked, () -> take(answer, first, last, askedNanos));
+        Object requested = generation;
+        long requestedNanos = System.nanoTime();
+        BooleanSupplier wanted = () -> generation.equals(requested) && !delivery.isCancelled();
+        Consumer<Changes> take = answer -> submit(requested, () -> take(answer, first, last, requestedNanos));
         polls.poll(
                 watch,
                 new SlotQuery.Changes(keys, cursor.within(first, last), large),
@@ -110,12 +110,12 @@ final class ChangeStream<K, V> {
         delivery.submit(() -> delivery.fail(failure));
     }
 
-    private void take(Changes answer, int first, int last, long askedNanos) {
+    private void take(Changes answer, int first, int last, long requestedNanos) {
         if (answer.status() == Changes.Status.TOO_OLD || isOfAnotherCluster()) {
             reset();
             return;
         }
-        if (state == null && (divisions >= REGROUP_DIVISIONS || System.nanoTime() - roundNanos > REGROUP_NANOS)) {
+        if (state == null && (divisions >= REGROUP_DIVISIONS || System.nanoTime() - generationNanos > REGROUP_NANOS)) {
             follow();
             return;
         }
@@ -129,9 +129,9 @@ final class ChangeStream<K, V> {
             delivery.add(part.changes(), change -> event(change, part.next()), () -> {
                 cursor = cursor.with(part.next());
                 if (part.next().last() == reached) {
-                    // One that is faster than its polls would fall behind with small answers; for one that is
-                    // slower, large ones would only lie in memory.
-                    poll(first, reached, System.nanoTime() - arrivedNanos < arrivedNanos - askedNanos);
+                    // A subscriber that is faster than its polls needs large responses to keep up. For a slower
+                    // subscriber, large responses would only occupy memory.
+                    poll(first, reached, System.nanoTime() - arrivedNanos < arrivedNanos - requestedNanos);
                 }
                 markIfSynced();
             });
@@ -156,7 +156,7 @@ final class ChangeStream<K, V> {
         return new Change<>(Change.Kind.PUT, decoder.key(key), decoder.value(key, value), version, shownCursor());
     }
 
-    /** Until the state is complete it is one that begins with a reset again. */
+    /** Returns the cursor for an event. Until the state is complete, resuming from that cursor causes a reset. */
     private Cursor shownCursor() {
         return state == null ? cursor : new Cursor("", cursor.watch(), List.of());
     }
@@ -166,12 +166,12 @@ final class ChangeStream<K, V> {
     }
 
     private void reset() {
-        newRound();
+        newGeneration();
         StateProgress progress = new StateProgress();
         state = progress;
         mark(
                 Change.Kind.RESET,
-                () -> insist(this::now, start -> {
+                () -> retry(this::now, start -> {
                     cursor = start;
                     sendState(progress, decoder.wantsState() ? EntryPage.of(keys) : null);
                 }));
@@ -187,13 +187,14 @@ final class ChangeStream<K, V> {
             markIfSynced();
         } else if (progress.isStepDue(source.slot())) {
             pollEachShard(progress.endStep(source.slot()), source.slot() - 1);
-            insist(this::now, later -> {
-                // Of the slots that are still to be read, no earlier change is needed.
-                later.within(source.slot() + 1, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
-                sendState(progress, source);
+            retry(this::now, later -> {
+                // A slot can skip the changes before the later cursor only if its keys are listed after that cursor.
+                int first = EntryPage.nextRelistableSlot(source.slot());
+                later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
+                sendState(progress, first < KeySlot.COUNT ? source.relistedFrom(first) : source);
             });
         } else {
-            insist(
+            retry(
                     () -> source.read(polls.store()),
                     page -> delivery.add(
                             progress.select(page, cursor),
@@ -208,27 +209,27 @@ final class ChangeStream<K, V> {
     private void markIfSynced() {
         if (state != null && state.isComplete()) {
             state = null;
-            newRound();
+            newGeneration();
             mark(Change.Kind.SYNCED, this::follow);
         }
     }
 
-    /** Calls until it works, or another round has begun. */
-    private <T> void insist(Supplier<CompletableFuture<T>> call, Consumer<T> then) {
-        Object asked = round;
-        Futures.consume(call.get(), result -> submit(asked, () -> then.accept(result)), failure -> {
-            LOG.debug("the state of a watch cannot be read now", failure);
+    /** Repeats a request until it succeeds or its {@link #generation} is replaced. */
+    private <T> void retry(Supplier<CompletableFuture<T>> call, Consumer<T> then) {
+        Object requested = generation;
+        Futures.consume(call.get(), result -> submit(requested, () -> then.accept(result)), failure -> {
+            LOG.debug("the state of a watch could not be read; retrying", failure);
             if (polls.store().hasEnded()) {
                 end(failure);
             } else {
-                polls.store().after(ChangePolls.RETRY_NANOS, () -> submit(asked, () -> insist(call, then)));
+                polls.store().after(ChangePolls.RETRY_NANOS, () -> submit(requested, () -> retry(call, then)));
             }
         });
     }
 
-    private void submit(Object asked, Runnable task) {
+    private void submit(Object requested, Runnable task) {
         delivery.submit(() -> {
-            if (round.equals(asked)) {
+            if (generation.equals(requested)) {
                 task.run();
             }
         });

@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A position for each slot of a watch. Its text is URL-safe Base64 of {@code version u8 = 1 | cluster | watch i64 |
- * ranges | CRC32C}.
+ * Holds a position for each slot of a watch. The text form is the URL-safe Base64 encoding of {@code version u8 = 1 |
+ * cluster | watch i64 | ranges | CRC32C}.
  *
- * @param ranges consecutive; none if the watch has to begin with the present state
+ * @param ranges consecutive slot ranges, or an empty list if the watch must start with a reset
  */
 record Cursor(String clusterId, long watch, List<CursorRange> ranges) implements WatchCursor {
     private static final int VERSION = 1;
 
-    /** With another position in some of its slots. */
+    /** Returns a copy that has the given position in the given slots. */
     Cursor with(CursorRange changed) {
         List<CursorRange> all = new ArrayList<>(ranges.size() + 2);
         copy(0, changed.first() - 1, all);
@@ -80,12 +80,13 @@ record Cursor(String clusterId, long watch, List<CursorRange> ranges) implements
                             in.getLong(),
                             in.getList(in.getCount(4), () -> CursorRange.read(in))));
             if (!cursor.text().equals(text)) {
-                throw new IllegalArgumentException("its checksum does not match");
+                throw new IllegalArgumentException("the checksum does not match");
             }
             return cursor;
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "the cursor is damaged; begin anew with withState(): " + e.getMessage(), e);
+                    "the cursor is damaged; use withState() to start again from the current state: " + e.getMessage(),
+                    e);
         }
     }
 

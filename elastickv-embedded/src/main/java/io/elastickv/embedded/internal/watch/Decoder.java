@@ -2,15 +2,15 @@ package io.elastickv.embedded.internal.watch;
 
 import io.elastickv.api.Bytes;
 
-/** Makes objects of the store's keys and values. */
+/** Converts the store's keys and values to the objects that subscribers receive. */
 public interface Decoder<K, V> {
-    /** Leaves them as they are. */
+    /** Returns keys and values unchanged. */
     Decoder<Bytes, Bytes> RAW = new Raw(true);
 
-    /** For who only drops what has changed. */
+    /** Like {@link #RAW}, but omits the state after a reset. Used by caches, which only remove changed keys. */
     Decoder<Bytes, Bytes> INVALIDATIONS = new Raw(false);
 
-    /** Decodes nothing. */
+    /** A decoder that returns the stored bytes. */
     record Raw(boolean wantsState) implements Decoder<Bytes, Bytes> {
         @Override
         public Bytes key(Bytes storeKey) {
@@ -27,6 +27,6 @@ public interface Decoder<K, V> {
 
     V value(Bytes storeKey, Bytes value);
 
-    /** Whether the present state is to follow a reset. */
+    /** Returns whether the current state is sent after a reset. */
     boolean wantsState();
 }

@@ -13,11 +13,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands events to one subscriber as it asks for them. All that concerns a subscription runs here as a task, one after
- * the other; only {@link #submit}, {@link #request} and {@link #cancel} are for other threads.
+ * Delivers events to one subscriber as the subscriber requests them. All work for the subscription runs here as a
+ * sequence of tasks. Other threads may call only {@link #submit}, {@link #request} and {@link #cancel}.
  */
 final class Delivery<T> implements Flow.Subscription {
-    /** Events are made when they are delivered, and more are fetched only afterwards: that is the back-pressure. */
+    /**
+     * Creates each event on delivery. {@code then} fetches more only after the last event, which provides
+     * back-pressure.
+     */
     private record Batch<S, T>(Iterator<S> sources, Function<S, T> event, Runnable then) {
         T next() {
             return event.apply(sources.next());
@@ -31,10 +34,13 @@ final class Delivery<T> implements Flow.Subscription {
     private final Queue<Batch<?, T>> backlog = new ArrayDeque<>();
     private long demand;
 
-    /** Null once it has ended: a poll that is still under way must not keep the subscriber in memory. */
+    /** Null once the subscription has ended, so that a poll in flight does not keep the subscriber in memory. */
     private volatile Flow.@Nullable Subscriber<? super T> subscriber;
 
-    /** @param unreadable is told in the place of an event that cannot be made; if it throws, the subscription ends */
+    /**
+     * @param unreadable is called instead of the subscriber if an event cannot be decoded; throwing ends the
+     *     subscription
+     */
     Delivery(Executor executor, Consumer<? super CodecException> unreadable, Flow.Subscriber<? super T> subscriber) {
         this.unreadable = unreadable;
         this.executor = executor;
@@ -42,13 +48,13 @@ final class Delivery<T> implements Flow.Subscription {
     }
 
     void start() {
-        submit(() -> tell(present -> present.onSubscribe(this)));
+        submit(() -> signal(present -> present.onSubscribe(this)));
     }
 
-    private void tell(Consumer<Flow.Subscriber<? super T>> signal) {
+    private void signal(Consumer<Flow.Subscriber<? super T>> action) {
         Flow.Subscriber<? super T> present = subscriber;
         if (present != null) {
-            signal.accept(present);
+            action.accept(present);
         }
     }
 
@@ -59,7 +65,7 @@ final class Delivery<T> implements Flow.Subscription {
         }
     }
 
-    /** One at a time, so that a busy subscription does not keep a thread from the others. */
+    /** Runs a single task, so that a busy subscription does not keep a thread from the other subscriptions. */
     private void runNext() {
         Runnable task = tasks.remove();
         try {
@@ -67,7 +73,7 @@ final class Delivery<T> implements Flow.Subscription {
                 task.run();
                 deliver();
             }
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) { // Subscribers written in other JVM languages can throw checked exceptions.
             fail(e);
         } finally {
             if (submitted.decrementAndGet() > 0) {
@@ -97,7 +103,7 @@ final class Delivery<T> implements Flow.Subscription {
             return;
         }
         demand--;
-        tell(present -> present.onNext(event));
+        signal(present -> present.onNext(event));
     }
 
     <S> void add(Iterable<S> sources, Function<S, T> event, Runnable then) {
@@ -109,7 +115,7 @@ final class Delivery<T> implements Flow.Subscription {
     }
 
     void fail(Throwable failure) {
-        tell(present -> {
+        signal(present -> {
             cancel();
             present.onError(failure);
         });

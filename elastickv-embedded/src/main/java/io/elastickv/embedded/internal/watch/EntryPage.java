@@ -13,18 +13,21 @@ import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.Store;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some of the entries with a prefix.
+ * One page of the entries that match a key or a prefix.
  *
- * @param count how many, also where they were only counted
- * @param next null after the last page
+ * @param count the number of entries in the page, even if the query only counted them
+ * @param entries the entries, which are absent if the query only counted them
+ * @param next the source of the next page, or null after the last page
  */
 public record EntryPage(
         long count,
@@ -34,31 +37,108 @@ public record EntryPage(
     private static final long PAGE_BYTES = 1 << 20;
     private static final long GROWTH = 32;
 
-    /**
-     * Reads a page; may be asked again after a failure.
-     *
-     * @param slot the pages before have all entries of lower slots, and none of higher ones
-     */
-    public record Source(int slot, Function<Store, CompletableFuture<EntryPage>> reader) {
+    /** Reads one page. A read that has failed can be repeated. */
+    public interface Source {
+        /** Returns the slot in which the page starts. Earlier pages cover all lower slots and no higher slot. */
+        int slot();
+
+        CompletableFuture<EntryPage> read(Store store);
+
+        /**
+         * Returns a source that uses no key listed so far in {@code firstSlot} or a higher slot. The new source
+         * therefore also finds the keys that have been created in those slots before this call.
+         *
+         * @param firstSlot a result of {@link EntryPage#nextRelistableSlot} for this source's slot
+         */
+        default Source relistedFrom(int firstSlot) {
+            return this;
+        }
+    }
+
+    /** A source that has not listed any key in advance. */
+    private record Unlisted(int slot, Function<Store, CompletableFuture<EntryPage>> reader) implements Source {
+        @Override
         public CompletableFuture<EntryPage> read(Store store) {
             return reader.apply(store);
         }
     }
 
-    /** The first page of keys of maps, by their index; each page is from one shard. */
+    /**
+     * Reads the values of keys that are already listed. The sizes of the values are unknown, so pages grow while they
+     * are small, and shrink to one key after a failure.
+     *
+     * @param keys at least one key, in scan order
+     * @param count the number of keys to read for the next page
+     * @param then the source that follows the listed keys, or null at the end
+     */
+    private record Listed(
+            KeySelector selector,
+            List<Bytes> keys,
+            int count,
+            @Nullable Source then) implements Source {
+        @Override
+        public int slot() {
+            return KeySlot.of(keys.get(0));
+        }
+
+        @Override
+        public CompletableFuture<EntryPage> read(Store store) {
+            int end = Math.min(count, keys.size());
+            return store.async()
+                    .getAll(keys.subList(0, end))
+                    .thenApply(found -> {
+                        long bytes = found.values().values().stream()
+                                .mapToLong(entry -> entry.value().length())
+                                .sum();
+                        int fitting = (int) Math.min(GROWTH * end, 1 + end * PAGE_BYTES / (bytes + 1));
+                        return new EntryPage(
+                                found.values().size(),
+                                found.values(),
+                                listed(selector, keys.subList(end, keys.size()), fitting, then));
+                    })
+                    .exceptionallyCompose(failure -> end == 1
+                            ? CompletableFuture.failedFuture(failure)
+                            : CompletableFuture.completedFuture(emptyBefore(listed(selector, keys, 1, then))));
+        }
+
+        @Override
+        public Source relistedFrom(int firstSlot) {
+            if (then != null && then.slot() < firstSlot) {
+                return this;
+            }
+            int scanId = ThreadLocalRandom.current().nextInt(1, ScanPosition.MAX_SCAN_ID + 1);
+            return new Listed(
+                    selector,
+                    keys.stream().filter(key -> KeySlot.of(key) < firstSlot).toList(),
+                    count,
+                    scanned(selector, new ScanCursor(new ScanPosition(firstSlot, 0, scanId).toCursor())));
+        }
+    }
+
+    /**
+     * Returns the first slot of the storage bucket after the one that contains {@code slot}. Within a bucket, a replica
+     * may answer a scan from a key list that it created for an earlier page. At the start of a bucket, the replica
+     * always lists the keys again.
+     */
+    static int nextRelistableSlot(int slot) {
+        int bucketSlots = StorageOptions.DEFAULTS.slotsPerBucket();
+        return (slot / bucketSlots + 1) * bucketSlots;
+    }
+
+    /** Returns the source of the first page of a map. Pages are read from the key index, each from one shard. */
     public static Source ofMap(byte[] prefix, SlotQuery.Entries.Detail detail) {
         return ofMap(prefix, detail, new SlotRange(0, KeySlot.COUNT - 1));
     }
 
-    /** The same within some slots. */
+    /** Returns the source of the first page of the map entries in the given slots. */
     public static Source ofMap(byte[] prefix, SlotQuery.Entries.Detail detail, SlotRange slots) {
         return indexed(new SlotQuery.Entries(slots.first(), new byte[0], slots.last(), prefix, detail));
     }
 
-    /** The first page of any keys. */
+    /** Returns the source of the first page of any keys. A prefix that is not a map's requires a scan of the store. */
     static @Nullable Source of(KeySelector keys) {
         if (keys.exact()) {
-            return values(List.of(UnsafeBytes.wrap(keys.bytes())), 1, null);
+            return listed(keys, List.of(UnsafeBytes.wrap(keys.bytes())), 1, null);
         }
         return ReservedKeys.isOfMap(keys.bytes())
                 ? ofMap(keys.bytes(), SlotQuery.Entries.Detail.VALUES)
@@ -66,7 +146,7 @@ public record EntryPage(
     }
 
     private static Source indexed(SlotQuery.Entries query) {
-        return new Source(
+        return new Unlisted(
                 query.slot(),
                 store -> store.read(query, SlotAnswer.Entries.class).thenApply(page -> {
                     Map<Bytes, VersionedValue> entries = new LinkedHashMap<>();
@@ -88,42 +168,19 @@ public record EntryPage(
     }
 
     private static Source scanned(KeySelector keys, ScanCursor cursor) {
-        return new Source(
+        return new Unlisted(
                 ScanPosition.ofCursor(cursor.value()).slot(),
                 store -> store.async().scan(cursor, SCAN_KEYS).thenApply(page -> {
                     List<Bytes> found = page.keys().stream()
                             .filter(key -> keys.matches(UnsafeBytes.array(key)))
                             .toList();
-                    return emptyBefore(values(found, 1, page.next().isStart() ? null : scanned(keys, page.next())));
+                    return emptyBefore(
+                            listed(keys, found, 1, page.next().isStart() ? null : scanned(keys, page.next())));
                 }));
     }
 
-    /**
-     * Reads keys in scan order, {@code count} of them first. How large their values are is not known, so pages grow
-     * while they are small, and shrink to one key after a failure.
-     */
-    private static @Nullable Source values(List<Bytes> keys, int count, @Nullable Source then) {
-        if (keys.isEmpty()) {
-            return then;
-        }
-        int end = Math.min(count, keys.size());
-        return new Source(
-                KeySlot.of(keys.get(0)),
-                store -> store.async()
-                        .getAll(keys.subList(0, end))
-                        .thenApply(found -> {
-                            long bytes = found.values().values().stream()
-                                    .mapToLong(entry -> entry.value().length())
-                                    .sum();
-                            int fitting = (int) Math.min(GROWTH * end, 1 + end * PAGE_BYTES / (bytes + 1));
-                            return new EntryPage(
-                                    found.values().size(),
-                                    found.values(),
-                                    values(keys.subList(end, keys.size()), fitting, then));
-                        })
-                        .exceptionallyCompose(failure -> end == 1
-                                ? CompletableFuture.failedFuture(failure)
-                                : CompletableFuture.completedFuture(emptyBefore(values(keys, 1, then)))));
+    private static @Nullable Source listed(KeySelector selector, List<Bytes> keys, int count, @Nullable Source then) {
+        return keys.isEmpty() ? then : new Listed(selector, keys, count, then);
     }
 
     private static EntryPage emptyBefore(@Nullable Source next) {

@@ -10,30 +10,31 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * How far the state after a reset is sent. It goes in steps of slots, and the changes of those that are done are
- * followed meanwhile: so the history has to last for two steps, not for all of the state.
+ * Tracks how much of the state has been sent after a reset. The state is sent in steps, each of which covers a range of
+ * slots. The changes of completed steps are delivered in the meantime. The history therefore only has to last for two
+ * steps, not for the whole state.
  */
 final class StateProgress {
-    /** Each step adds a poll, of which there are then 64 at most. */
+    /** The minimum number of slots in a step. Each step adds a poll, so there are at most 64 polls. */
     private static final int STEP_SLOTS = 256;
 
-    /** Small against the history of a shard. */
+    /** The minimum size of a step, which should be smaller than the history of a shard. */
     private static final long STEP_BYTES = 256 << 10;
 
-    /** As the history counts a change. */
+    /** The same overhead that the history counts for each change. */
     private static final int ENTRY_OVERHEAD_BYTES = 256;
 
-    /** An empty page takes time too. */
+    /** Counted for each page, because reading an empty page also takes time. */
     private static final int PAGE_OVERHEAD_BYTES = 4 << 10;
 
-    /** Keys that were left out of the state, and whose changes have not been delivered yet. */
+    /** The keys that were omitted from the state and whose changes have not been delivered yet. */
     private final Set<Bytes> missing = new HashSet<>();
 
     private int firstOfStep;
     private long bytes;
     private boolean allRead;
 
-    /** The entries to send. One that was written after the cursor is left out: it follows as a change, in its order. */
+    /** Returns the entries to send. An entry that is newer than the cursor is omitted and follows later as a change. */
     List<Map.Entry<Bytes, VersionedValue>> select(EntryPage page, Cursor cursor) {
         List<Map.Entry<Bytes, VersionedValue>> selected = new ArrayList<>();
         bytes += PAGE_OVERHEAD_BYTES;
@@ -53,7 +54,7 @@ final class StateProgress {
         return nextSlot - firstOfStep >= STEP_SLOTS && bytes >= STEP_BYTES;
     }
 
-    /** Ends a step before this slot, and returns its first one. */
+    /** Ends the current step before {@code nextSlot} and returns the first slot of that step. */
     int endStep(int nextSlot) {
         int first = firstOfStep;
         firstOfStep = nextSlot;

@@ -1,4 +1,4 @@
-/** The watcher's side of change streams: cursors, long polls and subscriptions (ADR 0030). */
+/** Implements the subscriber's side of watches: cursors, long polls and the delivery of events (ADR 0030). */
 @NullMarked
 package io.elastickv.embedded.internal.watch;
 
