@@ -65,6 +65,7 @@ public final class Elastickv {
     private Durability durability = Durability.FSYNC;
     private @Nullable StorageEngine storage;
     private @Nullable Long memoryLimit;
+    private Duration watchHistoryMaxAge = Duration.ofHours(1);
     private Duration requestTimeout = Duration.ofSeconds(5);
     private Duration electionTimeout = Duration.ofSeconds(1);
     private boolean leaseReads;
@@ -394,6 +395,21 @@ public final class Elastickv {
     }
 
     /**
+     * Sets how long the changes of watched keys are kept. The history contains overwritten and deleted values, so this
+     * setting also limits how long such values stay in memory. A watcher that needs an older change receives
+     * {@link io.elastickv.api.Change.Kind#RESET}. If the nodes of a shard have different settings, the shortest age
+     * applies. The setting takes effect once cluster version 3 is active, and has no effect on a storage-less node. The
+     * default is 1 hour.
+     *
+     * @param age the maximum age, from 1 second to 365 days
+     * @return this builder
+     */
+    public Elastickv watchHistoryMaxAge(Duration age) {
+        this.watchHistoryMaxAge = Objects.requireNonNull(age, "watchHistoryMaxAge");
+        return this;
+    }
+
+    /**
      * Sets the default timeout of an operation. To use another timeout for some operations, call
      * {@link io.elastickv.api.KeyValueStore#withTimeout}. The default is 5 seconds.
      *
@@ -666,6 +682,7 @@ public final class Elastickv {
         }
         SettingChecks.between("requestTimeout", requestTimeout, Duration.ofMillis(1), Duration.ofHours(1));
         SettingChecks.between("replaceDeadNodesAfter", replaceAfter, Duration.ofSeconds(1), Duration.ofDays(30));
+        SettingChecks.between("watchHistoryMaxAge", watchHistoryMaxAge, Duration.ofSeconds(1), Duration.ofDays(365));
         SettingChecks.between("electionTimeout", electionTimeout, Duration.ofMillis(100), Duration.ofMinutes(1));
         return new NodeConfig(
                 nodeName,
@@ -678,7 +695,8 @@ public final class Elastickv {
                         acceptMemoryLoss,
                         segmentBytes,
                         checkpoints,
-                        snapshotBytesPerSecond),
+                        snapshotBytesPerSecond,
+                        watchHistoryMaxAge),
                 new NodeConfig.Consensus(
                         electionTimeout, leaseReads, eventLoops, Math.min(maxClusterVersion, ClusterVersion.CURRENT)),
                 new NodeConfig.Calls(

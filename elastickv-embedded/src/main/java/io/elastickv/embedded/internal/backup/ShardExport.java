@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.embedded.internal.backup.BackupProtocol.Fetched;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
+import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.raft.FreezeCallback;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
@@ -258,7 +259,7 @@ final class ShardExport {
     private boolean isWanted(byte[] keyIn, int offset, int length) {
         for (byte[] start : wanted) {
             if (length >= start.length && Arrays.equals(keyIn, offset, offset + start.length, start, 0, start.length)) {
-                return true;
+                return !ReservedKeys.isOfWatch(keyIn, offset, length);
             }
         }
         return false;

@@ -265,7 +265,8 @@ public sealed interface Command extends Encodable {
     sealed interface OnShard extends Command permits OwnershipCommand, LossMarker {}
 
     /** The commands of watches, locks and transactions, which name their slot. */
-    sealed interface OnSlot extends Command permits TransactionCommand, LeaseCommand, WatchCommand, RestoreMarker {
+    sealed interface OnSlot extends Command
+            permits TransactionCommand, LeaseCommand, WatchCommand, RestoreMarker, LimitHistory {
         int slot();
     }
 
@@ -494,6 +495,7 @@ public sealed interface Command extends Encodable {
             case 46 -> new WatchCommand(Fields.slot(in), KeySelector.read(in));
             case 47 -> new LossMarker(in.getZigzag());
             case 48 -> new RestoreMarker(Fields.slot(in), in.getZigzag());
+            case 49 -> LimitHistory.read(in);
             default -> throw new MalformedMessageException("command of type " + type);
         };
     }

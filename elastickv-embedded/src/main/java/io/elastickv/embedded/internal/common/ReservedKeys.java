@@ -18,6 +18,7 @@ import java.util.zip.CRC32C;
 public final class ReservedKeys {
     public static final byte FEED = 'f';
     public static final byte CHANGE = 'j';
+    public static final byte HISTORY_LIMITS = 'h';
     public static final byte QUEUE = 'q';
     public static final byte INTENT = 'i';
     public static final byte COMMIT = 'c';
@@ -80,6 +81,16 @@ public final class ReservedKeys {
         return startsWith(key, SYSTEM)
                 && key.length >= NAME_OFFSET + Integer.BYTES
                 && ByteBuffer.wrap(key).getInt(key.length - Integer.BYTES) == checksum(key);
+    }
+
+    /** Returns whether the key in this part of an array is the system key of a watch registration or its history. */
+    public static boolean isOfWatch(byte[] bytes, int offset, int length) {
+        if (length < NAME_OFFSET || bytes[offset] != SYSTEM[0]) {
+            return false;
+        }
+        byte kind = bytes[offset + SYSTEM.length];
+        return (kind == FEED || kind == CHANGE || kind == HISTORY_LIMITS)
+                && isSystem(Arrays.copyOfRange(bytes, offset, offset + length));
     }
 
     private static int checksum(byte[] key) {

@@ -46,6 +46,9 @@ public final class MemoryGuard {
 
     private volatile boolean full;
 
+    /** Stored bytes that do not count towards the limit, because they are dropped when memory gets scarce. */
+    private long droppableBytes;
+
     /** @param processBytes null if {@code limitBytes} is that of the data itself */
     MemoryGuard(String node, long limitBytes, LongSupplier storedBytes, @Nullable LongSupplier processBytes) {
         this.node = node;
@@ -79,6 +82,25 @@ public final class MemoryGuard {
                         ? ", without a known limit"
                         : ", until the process has " + ((long) (HIGH * limitBytes) >> 20) + " of its "
                                 + (limitBytes >> 20) + " MiB");
+    }
+
+    /** Returns how much data the node can store. Keys are indexed on the heap, so the heap limits both engines. */
+    public long historyCapacityBytes() {
+        return Math.min(limitBytes, HEAP_BYTES);
+    }
+
+    /** Returns about how many more bytes can be stored before the node is full. Call it on the polling thread. */
+    public long headroomBytes() {
+        MemoryRoom room = room();
+        // A process that has reached its limit does not shrink, but it reuses the space of deleted entries.
+        long inProcess =
+                ceilingBytes == Long.MAX_VALUE ? room.process().freeBytes() : ceilingBytes - storedBytes.getAsLong();
+        return Math.min(inProcess, room.heap().freeBytes());
+    }
+
+    /** Sets how much of the stored data is watch history that can be dropped. Call it on the polling thread. */
+    public void setDroppableBytes(long bytes) {
+        droppableBytes = bytes;
     }
 
     public boolean isFull() {
@@ -138,6 +160,7 @@ public final class MemoryGuard {
     }
 
     private boolean reaches(long stored, long most) {
-        return full ? stored >= RELIEVED * most : stored >= most;
+        long kept = stored - droppableBytes;
+        return full ? kept >= RELIEVED * most : kept >= most;
     }
 }

@@ -209,6 +209,9 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 new ReadinessCheck(config.name(), placement.catalog()::state, router, control),
                 lifecycle::failure,
                 this::tellStatusSoon);
+        if (storage != null) {
+            new HistoryKeeper(context, store, storage.memory(), clock).begin();
+        }
         if (log != null) {
             log.onFailure(
                     cause -> threads.control(() -> failNode("the write-ahead log failed: " + cause.getMessage())));

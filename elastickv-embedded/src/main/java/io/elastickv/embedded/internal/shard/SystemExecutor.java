@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.LeaseCommand;
+import io.elastickv.embedded.internal.command.LimitHistory;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.WatchCommand;
@@ -61,6 +62,8 @@ final class SystemExecutor {
             return finish(finish);
         } else if (command instanceof TransactionCommand.Forget forget) {
             system.decisions.forget(forget.id());
+        } else if (command instanceof LimitHistory limit) {
+            system.feeds.limit(limit);
         } else {
             system.feeds.watch((WatchCommand) command);
         }

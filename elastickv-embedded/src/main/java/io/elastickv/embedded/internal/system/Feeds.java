@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.CursorRange;
 import io.elastickv.embedded.internal.command.KeyChange;
 import io.elastickv.embedded.internal.command.KeySelector;
+import io.elastickv.embedded.internal.command.LimitHistory;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.WatchCommand;
@@ -25,14 +26,25 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the changes of the keys that are watched on a shard, and bounds their history (ADR 0030). Its constants are
- * rules of the log.
+ * Records the changes of the keys that are watched on a shard, and bounds their history (ADR 0030 and 0035). Changing a
+ * constant of this class changes how the log is applied.
  */
 public final class Feeds {
-    /** 64 MiB in a cluster, divided as the slots are. */
-    private static final long BYTES_PER_SLOT = 4 << 10;
+    /**
+     * The size and the age of the history after the last command. The two times may be too early, but never too late,
+     * and are {@link Long#MAX_VALUE} if nothing can expire.
+     *
+     * @param oldestMillis the log time of the oldest change
+     * @param nextExpiryMillis the log time at which the first watch registration expires
+     */
+    public record Usage(long bytes, long oldestMillis, long nextExpiryMillis) {
+        static final Usage UNWATCHED = new Usage(0, Long.MAX_VALUE, Long.MAX_VALUE);
 
-    private static final long LEAST_BYTES = 2 << 20;
+        /** Returns whether the shard has a watch registration. */
+        public boolean isWatched() {
+            return nextExpiryMillis != Long.MAX_VALUE;
+        }
+    }
 
     private record Pending(History history, KeyChange change) {}
 
@@ -43,8 +55,11 @@ public final class Feeds {
     private final PrefixIndex<Feed> ofPrefixes = new PrefixIndex<>();
     private final List<Pending> pending = new ArrayList<>();
     private int ordinal;
+    private final HistoryLimits limits;
     private long bytes;
     private long nextExpiryMillis = Long.MAX_VALUE;
+    private long oldestMillis = Long.MAX_VALUE;
+    private volatile Usage usage = Usage.UNWATCHED;
 
     /**
      * @param before of the shard's state before, whose slots begin no later; what it has of these slots is taken over
@@ -53,6 +68,7 @@ public final class Feeds {
     Feeds(SystemEntries entries, Waiters waiters, @Nullable Feeds before) {
         this.entries = entries;
         this.waiters = waiters;
+        this.limits = new HistoryLimits(entries);
         int firstNew = entries.firstSlot;
         if (before != null) {
             before.histories().stream()
@@ -104,6 +120,35 @@ public final class Feeds {
 
     private void recount() {
         bytes = feeds.values().stream().mapToLong(Feed::bytes).sum();
+        oldestMillis = histories().stream().mapToLong(History::oldestMillis).reduce(Long.MAX_VALUE, Math::min);
+        publishUsage();
+    }
+
+    private void publishUsage() {
+        if (usage.bytes != bytes || usage.oldestMillis != oldestMillis || usage.nextExpiryMillis != nextExpiryMillis) {
+            usage = new Usage(bytes, oldestMillis, nextExpiryMillis);
+        }
+    }
+
+    /** Returns the size and the age of the history. Thread-safe. */
+    public Usage usage() {
+        return usage;
+    }
+
+    /** Returns the size limits of the history. Thread-safe. */
+    public HistoryLimits limits() {
+        return limits;
+    }
+
+    /** Stores a node's size limit and drops old changes. {@link #endCommand} then enforces the size limit. */
+    public void limit(LimitHistory command) {
+        if (feeds.isEmpty()) {
+            limits.clear();
+            return;
+        }
+        limits.set(command);
+        histories().forEach(history -> history.dropUpTo(entries.now() - command.maxAgeMillis()));
+        recount();
     }
 
     /** Keeps the changes in all slots of the shard that the keys can be in. */
@@ -134,6 +179,7 @@ public final class Feeds {
     /** After slots were taken in, which have brought histories of their own. */
     public void joinHistories() {
         feeds.values().forEach(Feed::joinHistories);
+        limits.removeMerged();
     }
 
     /** Notes a change of the present command, if its key is watched. */
@@ -162,6 +208,7 @@ public final class Feeds {
             bytes -= one.history.bytes;
             one.history.append(one.change);
             bytes += one.history.bytes;
+            oldestMillis = Math.min(oldestMillis, entries.now());
             waiters.wake(one.history.watch);
         }
         pending.clear();
@@ -169,10 +216,11 @@ public final class Feeds {
         if (entries.now() >= nextExpiryMillis) {
             expire();
         }
-        long budget = Math.max(LEAST_BYTES, BYTES_PER_SLOT * (entries.lastSlot - entries.firstSlot + 1));
+        long budget = limits.effectiveBytes();
         if (bytes > budget) {
             trimTo(budget - budget / 32);
         }
+        publishUsage();
     }
 
     /** Takes from the largest, so that a busy watch does not cost a quiet one its history. */
@@ -200,13 +248,16 @@ public final class Feeds {
         }
         List.of(feeds.values(), ofKeys.values(), ofPrefixes.values())
                 .forEach(all -> all.removeIf(feed -> feed.histories.isEmpty()));
+        if (feeds.isEmpty()) {
+            limits.clear();
+        }
         recount();
     }
 
     /** Resets all watches: their keys change in a way that no history tells. */
     public void restart() {
         histories().forEach(history -> history.restartAt(ChangePosition.after(entries.version())));
-        bytes = 0;
+        recount();
         waiters.wakeAll();
     }
 
@@ -215,6 +266,9 @@ public final class Feeds {
         histories().stream()
                 .filter(history -> history.first < slot && slot <= history.last)
                 .forEach(history -> add(history.divideBefore(slot)));
+        if (histories().stream().anyMatch(history -> history.first >= slot)) {
+            limits.copyTo(slot);
+        }
     }
 
     public SlotAnswer.Changes read(SlotQuery.Changes query, long version, long nowMillis) {

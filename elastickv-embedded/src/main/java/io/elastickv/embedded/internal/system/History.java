@@ -166,6 +166,16 @@ final class History {
         return size;
     }
 
+    /** Drops the changes that were made at or before the given log time. */
+    void dropUpTo(long millis) {
+        if (oldestMillis() <= millis) {
+            while (oldestMillis() <= millis) {
+                dropOldest();
+            }
+            save();
+        }
+    }
+
     private void dropAll() {
         while (!changes.isEmpty()) {
             dropOldest();

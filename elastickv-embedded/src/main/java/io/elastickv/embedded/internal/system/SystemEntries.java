@@ -97,10 +97,15 @@ public final class SystemEntries {
 
     /** Removes the callers' entries. There is neither an intent nor history then. */
     public void clearOthers() {
-        List<Piece.Entry> kept =
-                keys(ReservedKeys.FEED, ReservedKeys.QUEUE, ReservedKeys.COMMIT, ReservedKeys.ABORT).stream()
-                        .map(key -> new Piece.Entry(key, Objects.requireNonNull(store.peek(KeySlot.of(key), key))))
-                        .toList();
+        List<Piece.Entry> kept = keys(
+                        ReservedKeys.FEED,
+                        ReservedKeys.HISTORY_LIMITS,
+                        ReservedKeys.QUEUE,
+                        ReservedKeys.COMMIT,
+                        ReservedKeys.ABORT)
+                .stream()
+                .map(key -> new Piece.Entry(key, Objects.requireNonNull(store.peek(KeySlot.of(key), key))))
+                .toList();
         store.clear();
         kept.forEach(entry -> write(entry.key(), entry.value()));
     }

@@ -27,7 +27,8 @@ final class Samples {
                 new LeaseCommand(5, b("l"), LeaseCommand.Action.RENEW, new Ticket(1, 2, 3, 4, "n")),
                 new WatchCommand(5, new KeySelector(b("p"), false)),
                 new LossMarker(1),
-                new RestoreMarker(5, 1));
+                new RestoreMarker(5, 1),
+                new LimitHistory(5, "a", List.of("a", "b"), 300, 7));
     }
 
     static byte[] b(String text) {

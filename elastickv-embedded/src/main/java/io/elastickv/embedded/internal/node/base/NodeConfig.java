@@ -83,6 +83,7 @@ public record NodeConfig(
      * @param segmentBytes the size of the log's files
      * @param checkpoints when checkpoints are made
      * @param snapshotBytesPerSecond how much it reads of its checkpoints for other nodes
+     * @param watchHistoryMaxAge how long the node's shards keep a change in their watch history
      */
     public record Storage(
             @Nullable Path dataDirectory,
@@ -92,7 +93,8 @@ public record NodeConfig(
             boolean acceptMemoryLoss,
             long segmentBytes,
             CheckpointPolicy checkpoints,
-            long snapshotBytesPerSecond) {}
+            long snapshotBytesPerSecond,
+            Duration watchHistoryMaxAge) {}
 
     /**
      * How its Raft groups run.

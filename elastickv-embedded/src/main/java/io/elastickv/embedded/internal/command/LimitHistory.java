@@ -1,0 +1,45 @@
+package io.elastickv.embedded.internal.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import java.util.List;
+
+/**
+ * Sets one node's size limit for the watch history of the shard that owns the slot, and drops the changes that are too
+ * old (ADR 0035). The smallest limit of all replicas applies. The result is {@link CommandResult.Done}. Requires
+ * cluster version 3.
+ *
+ * @param node the node that sets its limit
+ * @param replicas the nodes that have a replica of the shard; the limits of all other nodes are removed
+ * @param maxBytes the size limit, or {@link #UNLIMITED} to remove the node's limit
+ * @param maxAgeMillis changes that are at least this old, by the log's time, are dropped once
+ */
+public record LimitHistory(int slot, String node, List<String> replicas, long maxBytes, long maxAgeMillis)
+        implements Command.OnSlot {
+
+    /** The limit of a node that has enough memory for the largest history that a shard keeps. */
+    public static final long UNLIMITED = Long.MAX_VALUE;
+
+    @Override
+    public int type() {
+        return 49;
+    }
+
+    @Override
+    public void writeBody(ByteWriter out) {
+        out.putVarint(slot).putBytes(node.getBytes(UTF_8)).putVarint(replicas.size());
+        replicas.forEach(replica -> out.putBytes(replica.getBytes(UTF_8)));
+        out.putVarint(maxBytes).putVarint(maxAgeMillis);
+    }
+
+    static LimitHistory read(ByteReader in) {
+        return new LimitHistory(
+                Fields.slot(in),
+                Fields.owner(in),
+                in.getList(in.getCount(1), () -> Fields.owner(in)),
+                in.getVarint(),
+                in.getVarint());
+    }
+}

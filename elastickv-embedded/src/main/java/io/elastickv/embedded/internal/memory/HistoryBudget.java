@@ -1,0 +1,54 @@
+package io.elastickv.embedded.internal.memory;
+
+import io.elastickv.embedded.internal.command.LimitHistory;
+
+/**
+ * The memory that a node grants to watch history (ADR 0035). History gets at most a quarter of the node's capacity, and
+ * at most half of the memory that the other data leaves free. The budget therefore shrinks before the node is full.
+ *
+ * @param capacityBytes how much data the node can store
+ * @param freeBytes how much more data the node could store if there were no history; negative if it has too much
+ * @param nodes how many nodes with watch history share the memory of this JVM
+ */
+public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
+    /** Even a full node keeps a little history. Otherwise every delete would reset the watchers. */
+    private static final long MAX_RESERVED_BYTES = 4 << 20;
+
+    /** A limit is set below the shard's share, so that small changes of the share do not each cost a log entry. */
+    private static final double TARGET = 0.85;
+
+    private static final double RAISE_BELOW = 0.7;
+
+    /** Returns how much history all nodes of this JVM keep together when they are full. */
+    public long reservedBytes() {
+        return Math.min(MAX_RESERVED_BYTES, capacityBytes / 64);
+    }
+
+    /**
+     * Returns the share of one shard. Half of the budget is divided by slots and the other half evenly, because a shard
+     * with few slots is often a busy one.
+     *
+     * @param slots the number of slots of the shard
+     * @param allSlots the number of slots of all watched shards on the node
+     * @param shards the number of watched shards on the node
+     */
+    public long shareBytes(int slots, int allSlots, int shards) {
+        long ofNode = Math.max(reservedBytes(), Math.min(capacityBytes / 4, freeBytes / 2)) / nodes;
+        return ofNode / 2 * slots / allSlots + ofNode / 2 / shards;
+    }
+
+    /**
+     * Returns the limit that a node should have on a shard. The current limit is kept while it is close enough.
+     *
+     * @param currentBytes the node's current limit, or {@link LimitHistory#UNLIMITED}
+     * @param builtInBytes the limit that applies if no node sets a smaller one
+     */
+    public static long limitFor(long shareBytes, long currentBytes, long builtInBytes) {
+        long target = (long) (TARGET * shareBytes);
+        if (target >= builtInBytes) {
+            return LimitHistory.UNLIMITED;
+        }
+        long effective = Math.min(currentBytes, builtInBytes);
+        return effective > shareBytes || effective < RAISE_BELOW * shareBytes ? target : currentBytes;
+    }
+}

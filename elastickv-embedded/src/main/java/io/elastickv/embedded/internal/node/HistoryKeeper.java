@@ -1,0 +1,165 @@
+package io.elastickv.embedded.internal.node;
+
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.LimitHistory;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.memory.HistoryBudget;
+import io.elastickv.embedded.internal.memory.MemoryGuard;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.routing.Store;
+import io.elastickv.embedded.internal.system.Feeds;
+import io.elastickv.embedded.internal.system.HistoryLimits;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the watch history of this node's replicas within the node's memory and maximum age (ADR 0035). History is
+ * replicated state, so this class drops nothing itself. It sends commands to the shards, from followers as well as from
+ * leaders. Runs on the node's control thread.
+ */
+final class HistoryKeeper {
+    private static final Logger LOG = LoggerFactory.getLogger(HistoryKeeper.class);
+    private static final long POLL_MILLIS = 100;
+
+    /** The pause after a command, unless the next command lowers the limit further. */
+    private static final long PAUSE_NANOS = 1_000_000_000L;
+
+    /** A follower requests an expiry later than the leader, whose command usually makes the request unnecessary. */
+    private static final long FOLLOWER_DELAY_MILLIS = 3_000;
+
+    /** The nodes of one JVM share its memory, so they also share the budget. */
+    private static final Set<HistoryKeeper> IN_THIS_JVM = Collections.newSetFromMap(new WeakHashMap<>());
+
+    private record Watched(ShardHost host, Feeds.Usage usage, HistoryLimits limits) {}
+
+    private record Sent(long nanos, long maxBytes) {}
+
+    private final NodeContext context;
+    private final Store store;
+    private final MemoryGuard memory;
+    private final LongSupplier wallMillis;
+    private final Map<ShardHost, Sent> lastSent = new WeakHashMap<>();
+    private final Set<ShardHost> inFlight = ConcurrentHashMap.newKeySet();
+
+    HistoryKeeper(NodeContext context, Store store, MemoryGuard memory, LongSupplier wallMillis) {
+        this.context = context;
+        this.store = store.direct();
+        this.memory = memory;
+        this.wallMillis = wallMillis;
+    }
+
+    /** Starts the periodic checks. */
+    void begin() {
+        synchronized (IN_THIS_JVM) {
+            IN_THIS_JVM.add(this);
+        }
+        context.threads().everyUnlessIdle(POLL_MILLIS, this::poll);
+    }
+
+    private List<Watched> watchedShards() {
+        List<Watched> watched = new ArrayList<>();
+        for (ShardHost host : context.hosts().values()) {
+            Feeds feeds = host.stateMachine().system().feeds;
+            Feeds.Usage usage = feeds.usage();
+            if (usage.isWatched()) {
+                watched.add(new Watched(host, usage, feeds.limits()));
+            }
+        }
+        return watched;
+    }
+
+    private static List<List<Watched>> watchedShardsOfEachNode() {
+        synchronized (IN_THIS_JVM) {
+            IN_THIS_JVM.removeIf(keeper -> keeper.store.hasEnded());
+            return IN_THIS_JVM.stream()
+                    .map(HistoryKeeper::watchedShards)
+                    .filter(shards -> !shards.isEmpty())
+                    .toList();
+        }
+    }
+
+    private void poll() {
+        List<List<Watched>> nodes = watchedShardsOfEachNode();
+        if (nodes.isEmpty()) {
+            memory.setDroppableBytes(0);
+            return;
+        }
+        long historyBytes = nodes.stream()
+                .flatMap(List::stream)
+                .mapToLong(shard -> shard.usage.bytes())
+                .sum();
+        HistoryBudget budget =
+                new HistoryBudget(memory.historyCapacityBytes(), memory.headroomBytes() + historyBytes, nodes.size());
+        boolean canLimit = context.version().isAtLeast(ClusterVersion.THIRD);
+        memory.setDroppableBytes(canLimit ? Math.max(0, historyBytes - budget.reservedBytes()) : 0);
+
+        List<Watched> shards = watchedShards();
+        int allSlots = shards.stream().mapToInt(shard -> shard.limits.slots()).sum();
+        for (Watched shard : shards) {
+            ShardRoute route = context.router().route(shard.host.group().groupId());
+            if (route == null || route.slots().isEmpty() || inFlight.contains(shard.host)) {
+                continue;
+            }
+            int slot = route.slots().get(0).first();
+            if (canLimit) {
+                limit(shard, slot, route.replicas(), budget.shareBytes(shard.limits.slots(), allSlots, shards.size()));
+            } else if (isDue(shard, shard.usage.nextExpiryMillis())) {
+                // In every cluster version, a shard removes its expired watch registrations after any write command.
+                send(shard.host, slot, new Command.EvictExpired(List.of()), LimitHistory.UNLIMITED);
+            }
+        }
+    }
+
+    private void limit(Watched shard, int slot, List<String> replicas, long shareBytes) {
+        String self = context.config().name();
+        if (!replicas.contains(self)) {
+            return; // The voters would remove the limit of a replica that is still catching up.
+        }
+        long maxAgeMillis = context.config().storage().watchHistoryMaxAge().toMillis();
+        Map<String, Long> limits = shard.limits.bytesByNode();
+        long current = limits.getOrDefault(self, LimitHistory.UNLIMITED);
+        long wanted = HistoryBudget.limitFor(shareBytes, current, shard.limits.builtInBytes());
+        if (wanted != current
+                || !replicas.containsAll(limits.keySet())
+                || isDue(shard, shard.usage.nextExpiryMillis())
+                || (shard.usage.bytes() > 0 && isDue(shard, shard.usage.oldestMillis() + maxAgeMillis))) {
+            send(shard.host, slot, new LimitHistory(slot, self, replicas, wanted, maxAgeMillis), wanted);
+        }
+    }
+
+    private boolean isDue(Watched shard, long logMillis) {
+        long delayMillis = shard.host.group().status().role() == Role.LEADER ? 0 : FOLLOWER_DELAY_MILLIS;
+        return wallMillis.getAsLong() + shard.host.group().clockAheadMillis() - delayMillis >= logMillis;
+    }
+
+    /** Sends a command once. If the command fails, a later check finds the same reason to send it again. */
+    private void send(ShardHost host, int slot, Command command, long maxBytes) {
+        long nowNanos = System.nanoTime();
+        Sent last = lastSent.get(host);
+        if (last != null && nowNanos - last.nanos < PAUSE_NANOS && maxBytes >= last.maxBytes) {
+            return;
+        }
+        lastSent.put(host, new Sent(nowNanos, maxBytes));
+        inFlight.add(host);
+        Futures.consume(store.write(slot, command, Router.ALWAYS_ADMITTED), done -> inFlight.remove(host), failure -> {
+            inFlight.remove(host);
+            LOG.debug(
+                    "the watch history of shard {} could not be trimmed; retrying",
+                    host.group().groupId(),
+                    failure);
+        });
+    }
+}

@@ -1,0 +1,155 @@
+package io.elastickv.embedded;
+
+import static io.elastickv.embedded.ServicesFixture.PATIENCE;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Change;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.Watch;
+import io.elastickv.api.WatchCursor;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.storage.engine.StoredBytes;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how much memory the history of watches uses, how long it is kept, and that backups omit it. */
+@Timeout(180)
+final class WatchHistoryIT {
+    private static final Bytes VALUE = Bytes.copyOf(new byte[32 << 10]);
+    private static final long SMALL_MEMORY = 112L << 20;
+
+    private static DistributedMap<Long, Bytes> mapOf(ElastickvNode node, String name) {
+        return node.map(name, Codecs.int64(), Codecs.bytes());
+    }
+
+    private static <K, V> Change.Kind firstEvent(Watch<K, V> watch) {
+        CompletableFuture<Change.Kind> first = new CompletableFuture<>();
+        try (var ignored = watch.listen(change -> first.complete(change.kind()))) {
+            return first.join();
+        }
+    }
+
+    /** Counts the entries of all replicas, including the entries of the history. */
+    private static long storedEntries(LocalCluster cluster) {
+        return cluster.running().stream()
+                .flatMap(node -> ((EmbeddedNode) node).hosts().values().stream())
+                .mapToLong(host -> host.stateMachine().size())
+                .sum();
+    }
+
+    @Test
+    void historyFitsTheSmallestNodeAndIsDroppedBeforeWritesAreRejected() {
+        try (LocalCluster cluster = LocalCluster.builder()
+                .shards(1)
+                .requestTimeout(PATIENCE)
+                .customize((i, builder) -> builder.memoryLimit(i == 2 ? SMALL_MEMORY : 1L << 30))
+                .startAndAwaitReady()) {
+            // The nodes of one JVM count each other's data, so each value counts three times.
+            long fitting = (MemoryLimits.heapDataBytes(SMALL_MEMORY) - StoredBytes.HEAP.total()) / 3 / VALUE.length();
+            DistributedMap<Long, Bytes> watched = mapOf(cluster.node(0), "watched");
+            WatchCursor old = watched.watch().now();
+            LongStream.range(0, 2 * fitting).forEach(i -> watched.put(0L, VALUE));
+            assertThat(firstEvent(watched.watch().from(old))).isEqualTo(Change.Kind.RESET);
+            WatchCursor recent = watched.watch().now();
+            LongStream.range(0, 10).forEach(i -> watched.put(0L, VALUE));
+            assertThat(firstEvent(watched.watch().from(recent))).isEqualTo(Change.Kind.PUT);
+
+            DistributedMap<Long, Bytes> data = mapOf(cluster.node(0), "data");
+            AtomicLong written = new AtomicLong();
+            assertThatThrownBy(() -> {
+                        while (written.get() < 2 * fitting) {
+                            data.put(written.get(), VALUE);
+                            written.incrementAndGet();
+                        }
+                    })
+                    .isInstanceOf(OverloadedException.class);
+            assertThat(written.get()).isGreaterThan(fitting * 95 / 100);
+            await().atMost(PATIENCE).until(() -> firstEvent(watched.watch().from(recent)) == Change.Kind.RESET);
+        }
+    }
+
+    @Test
+    void theShortestMaximumAgeAppliesWithoutFurtherWrites() {
+        try (LocalCluster cluster = LocalCluster.builder()
+                .requestTimeout(PATIENCE)
+                .customize((i, builder) -> builder.watchHistoryMaxAge(Duration.ofSeconds(i == 1 ? 30 : 3_600)))
+                .startAndAwaitReady()) {
+            DistributedMap<Long, Bytes> map = mapOf(cluster.node(0), "aging");
+            WatchCursor before = map.watch().now();
+            LongStream.range(0, 100).forEach(key -> map.put(key, Bytes.utf8("secret")));
+            WatchCursor after = map.watch().now();
+            assertThat(firstEvent(map.watch().from(before))).isEqualTo(Change.Kind.PUT);
+            long withHistory = storedEntries(cluster);
+
+            cluster.advanceClocks(Duration.ofSeconds(40));
+
+            await().atMost(PATIENCE).until(() -> storedEntries(cluster) <= withHistory - 3 * 95);
+            await().atMost(PATIENCE).until(() -> firstEvent(map.watch().from(before)) == Change.Kind.RESET);
+            map.remove(0L);
+            assertThat(firstEvent(map.watch().from(after))).isEqualTo(Change.Kind.DELETE);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {ClusterVersion.SECOND, ClusterVersion.THIRD})
+    void historyExpiresAfterTheLastWatcherWithoutFurtherWrites(int version) {
+        try (LocalCluster cluster = LocalCluster.builder()
+                .nodes(1)
+                .requestTimeout(PATIENCE)
+                .customize((i, builder) -> builder.maxClusterVersion(version))
+                .startAndAwaitReady()) {
+            DistributedMap<Long, Bytes> map = mapOf(cluster.node(0), "abandoned");
+            map.watch().now();
+            LongStream.range(0, 100).forEach(key -> map.put(key, Bytes.utf8("secret")));
+            map.clear();
+            assertThat(storedEntries(cluster)).isGreaterThan(200);
+
+            // A running node distrusts a large jump of its clock, so the time passes while the node is stopped.
+            cluster.stop(0);
+            cluster.advanceClocks(Duration.ofMinutes(16));
+            cluster.restart(0).awaitReady(PATIENCE);
+            assertThat(cluster.store(0).size()).isZero();
+
+            await().atMost(PATIENCE).until(() -> storedEntries(cluster) < 10);
+        }
+    }
+
+    @Test
+    void aBackupContainsNoDeletedOrOverwrittenValues(@TempDir Path directory) throws Exception {
+        try (LocalCluster cluster =
+                LocalCluster.builder().requestTimeout(PATIENCE).startAndAwaitReady()) {
+            var map = cluster.node(0).map("people", Codecs.utf8(), Codecs.utf8());
+            map.watch().now();
+            map.watch("deleted-key").now();
+            map.put("deleted-key", "deleted-value");
+            map.remove("deleted-key");
+            map.put("kept", "overwritten-value");
+            map.put("kept", "current-value");
+
+            Path file = directory.resolve("backup");
+            assertThat(cluster.node(1).backups().exportTo(file, PATIENCE).entries())
+                    .isOne();
+            assertThat(Files.readString(file, ISO_8859_1))
+                    .contains("current-value")
+                    .doesNotContain("deleted-key", "deleted-value", "overwritten-value");
+        }
+    }
+}
