@@ -318,7 +318,7 @@ class CheckpointIT {
         }
     }
 
-    /** J1: entries that a checkpoint already held were replayed on top of it. */
+    /** Replay must skip the entries that a checkpoint already contains. */
     @Test
     void incrementsCountOnceAcrossRestartsWithCheckpoints() {
         long seed = System.nanoTime();

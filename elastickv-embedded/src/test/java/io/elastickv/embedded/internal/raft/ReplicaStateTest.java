@@ -29,9 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/**
- * What becomes of a replica's state as a whole: checkpoints, compaction, states of other replicas; and of its members.
- */
+/** Tests a replica's checkpoints, log compaction, snapshot installation and membership changes. */
 @Timeout(60)
 class ReplicaStateTest {
 
@@ -237,7 +235,7 @@ class ReplicaStateTest {
         }
     }
 
-    // ---- states of others
+    // ---- snapshots from other replicas
 
     private ReplicaFixture behind() {
         ReplicaFixture replica = three();
@@ -275,7 +273,7 @@ class ReplicaStateTest {
         }
     }
 
-    /** H1: a late snapshot rolled a follower back behind entries that it had acknowledged. */
+    /** A late snapshot must not roll a follower back behind entries that it has acknowledged. */
     @Test
     void aStateThatComesLateTakesNothingBack() {
         try (ReplicaFixture replica = behind()) {
@@ -295,7 +293,7 @@ class ReplicaStateTest {
         }
     }
 
-    /** H2: an install that failed left a new snapshot, an old log and no state. */
+    /** A failed snapshot installation must leave the follower's state and log intact. */
     @Test
     void aStateThatCannotBeInstalledLeavesTheOldOneServingAndIsFetchedAgain() {
         try (ReplicaFixture replica = three()) {
@@ -319,7 +317,7 @@ class ReplicaStateTest {
         }
     }
 
-    /** Time passes while n2 goes on leading, and offering its state. */
+    /** Advances the clock while the leader n2 keeps announcing that a snapshot is required. */
     private static void hears(ReplicaFixture replica, Duration time) {
         for (long millis = 0; millis < time.toMillis(); millis += 100) {
             replica.manual.advance(Duration.ofMillis(100));
@@ -387,7 +385,7 @@ class ReplicaStateTest {
         }
     }
 
-    // ---- members
+    // ---- membership
 
     @Test
     void aChangeOfMembersIsToldWhenItIsCommitted() {

@@ -27,12 +27,12 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/** The mistakes that the simulation must find; the letters are the rows of the hazards they stand for. */
+/** The deliberate bugs that the whole-stack simulation must detect. */
 enum PlantedBug {
-    /** C, D4: nothing is synced before it is acknowledged. */
+    /** The disk ignores all syncs. */
     NOTHING_IS_SYNCED(new Lying(SimulatedDisk.Lie.NO_SYNC)),
 
-    /** C, D4: what is written is acknowledged a little before it is synced. */
+    /** A write is acknowledged shortly before it is synced. */
     ACKNOWLEDGED_BEFORE_THE_SYNC(new Lying(SimulatedDisk.Lie.LATE_SYNC) {
         @Override
         Set<Fault.Kind> faults() {
@@ -40,7 +40,7 @@ enum PlantedBug {
         }
     }),
 
-    /** D1: an append that failed is acknowledged. */
+    /** A failed append is acknowledged. */
     FAILED_APPENDS_ARE_ACKNOWLEDGED(new Lying(SimulatedDisk.Lie.ERRORS_SWALLOWED) {
         @Override
         boolean watchesFailStop() {
@@ -48,7 +48,7 @@ enum PlantedBug {
         }
     }),
 
-    /** C: the vote is forgotten in a restart. */
+    /** A node forgets its vote in a restart. */
     VOTES_ARE_FORGOTTEN(new Mutation() {
         @Override
         Set<Fault.Kind> faults() {
@@ -61,7 +61,7 @@ enum PlantedBug {
         }
     }),
 
-    /** C: the term is forgotten in a restart. */
+    /** A node forgets its term in a restart. */
     TERMS_ARE_FORGOTTEN(new Mutation() {
         @Override
         RestoredState restored(Replica replica, RestoredState found, Configuration initial) {
@@ -69,11 +69,11 @@ enum PlantedBug {
         }
     }),
 
-    /** B1. */
+    /** The leader serves a read without a ReadIndex round that reaches a majority. */
     READS_WITHOUT_A_ROUND(
             new Broken(BrokenCores.Rule.READ_QUORUM, Fault.Kind.CUT_LEADER_OFF, Fault.Kind.PAUSE, Fault.Kind.CAMPAIGN)),
 
-    /** B1, at a replica that does not lead. */
+    /** Any replica serves a read from its local state, without confirmation. */
     READS_OF_THE_LOCAL_STATE(new Mutation() {
         @Override
         boolean readsAreConfirmed() {
@@ -81,18 +81,18 @@ enum PlantedBug {
         }
     }),
 
-    /** B4. */
+    /** A new leader serves reads before the first entry of its term is committed. */
     READS_BEFORE_THE_NOOP(
             new Broken(BrokenCores.Rule.READ_AFTER_NOOP, Fault.Kind.KILL, Fault.Kind.SLOW_DISK, Fault.Kind.TRANSFER)),
 
-    /** F. */
+    /** A follower commits entries that it has not verified against the leader's log. */
     FOLLOWERS_COMMIT_WHAT_IS_NOT_VERIFIED(new Broken(BrokenCores.Rule.COMMIT_VERIFIED)),
 
-    /** What is committed is read from the log although it has not been written over a deposed leader's entries yet. */
+    /** Committed entries are read from the log file before they have replaced a deposed leader's entries there. */
     THE_LOG_IS_READ_BEFORE_IT_IS_WRITTEN(new Broken(
             BrokenCores.Rule.READ_BACK_DURABLE, Fault.Kind.CUT_LEADER_OFF, Fault.Kind.SLOW_DISK, Fault.Kind.CAMPAIGN)),
 
-    /** K: retries are not recognised. */
+    /** The state machine does not recognize retries. */
     SESSIONS_ARE_IGNORED(new Mutation() {
         @Override
         Object apply(Replica replica, long index, byte[] payload) {
@@ -102,7 +102,7 @@ enum PlantedBug {
         }
     }),
 
-    /** K: "not applied" is said of what may still be committed. */
+    /** A command that may still be committed is reported as not applied. */
     UNKNOWN_IS_CALLED_NOT_APPLIED(new Mutation() {
         @Override
         boolean unknownIsNotApplied() {
@@ -110,7 +110,7 @@ enum PlantedBug {
         }
     }),
 
-    /** The slot of a command is checked by who sends it only. */
+    /** Only the sender of a command checks its slot. The state machine does not. */
     SLOTS_ARE_NOT_CHECKED_AT_APPLY(new Mutation() {
         @Override
         boolean checksSlots() {
@@ -118,7 +118,7 @@ enum PlantedBug {
         }
     }),
 
-    /** X1. */
+    /** A replica ignores a failure to apply an entry, and silently diverges. */
     FAILURES_OF_APPLY_ARE_SWALLOWED(new Mutation() {
         @Override
         Object applyFailed(RuntimeException failure) {
@@ -131,7 +131,7 @@ enum PlantedBug {
         }
     }),
 
-    /** Each replica lets keys expire by its own clock. */
+    /** Each replica expires keys by its own clock. */
     EXPIRY_BY_THE_LOCAL_CLOCK(new Mutation() {
         @Override
         Object apply(Replica replica, long index, byte[] payload) {
@@ -141,7 +141,7 @@ enum PlantedBug {
         }
     }),
 
-    /** H1, H2: a checkpoint is of another moment than it says. */
+    /** A checkpoint is written without copy-on-write, so it contains changes made after its index. */
     CHECKPOINTS_WITHOUT_COPY_ON_WRITE(new Mutation() {
         @Override
         GroupSnapshots snapshots(Replica replica, GroupSnapshots real) {
@@ -149,7 +149,7 @@ enum PlantedBug {
         }
     }),
 
-    /** K: a checkpoint has no sessions, so a retry that comes after a restart is applied again. */
+    /** A checkpoint omits the client sessions, so a retry after a restart is applied again. */
     SESSIONS_DO_NOT_SURVIVE_A_CHECKPOINT(new Mutation() {
         @Override
         GroupSnapshots snapshots(Replica replica, GroupSnapshots real) {
@@ -157,7 +157,7 @@ enum PlantedBug {
         }
     }),
 
-    /** J1: the last entry that is in the checkpoint is applied again. */
+    /** Recovery applies the checkpoint's last entry again. */
     REPLAY_FROM_THE_CHECKPOINTS_INDEX(new Mutation() {
         @Override
         RestoredState restored(Replica replica, RestoredState found, Configuration initial) {
@@ -166,7 +166,7 @@ enum PlantedBug {
         }
     }),
 
-    /** A node without its disk votes as if it remembered. */
+    /** A node that lost its disk rejoins and votes under its old identity. */
     WIPED_NODES_COME_BACK_AS_THEMSELVES(new Mutation() {
         @Override
         Set<Fault.Kind> faults() {
@@ -179,7 +179,7 @@ enum PlantedBug {
         }
     }),
 
-    /** The log's time follows the leader's clock backwards. */
+    /** The log time follows the leader's clock when that clock jumps backward. */
     TIME_RUNS_BACKWARDS(new Mutation() {
         @Override
         Set<Fault.Kind> faults() {
@@ -193,7 +193,7 @@ enum PlantedBug {
         }
     }),
 
-    /** A read of a slot that is another shard's now finds nothing. */
+    /** A read of a slot that has moved to another shard reports the key as absent. */
     READS_OF_SLOTS_THAT_ARE_GONE_ARE_ANSWERED(new Elastic() {
         @Override
         QueryResult answer(Query query, QueryResult real) {
@@ -203,7 +203,7 @@ enum PlantedBug {
         }
     }),
 
-    /** A write to a slot that is another shard's when it is applied is taken for done. */
+    /** A write is acknowledged although its slot has moved to another shard when the write is applied. */
     WRITES_TO_SLOTS_THAT_ARE_GONE_ARE_ACKNOWLEDGED(new Elastic() {
         @Override
         Object apply(Replica replica, long index, byte[] payload) {
@@ -215,7 +215,7 @@ enum PlantedBug {
         }
     }),
 
-    /** K: retries that come with a session of another shard are not recognised. */
+    /** A shard does not recognize a retry that carries another shard's session. */
     SESSIONS_ARE_NOT_HANDED_OVER(new Elastic() {
         @Override
         Set<Fault.Kind> faults() {
@@ -234,7 +234,7 @@ enum PlantedBug {
         }
     }),
 
-    /** What is split off begins without what its parent had. */
+    /** The child shard of a split starts without its parent's data. */
     CHILDREN_BEGIN_EMPTY(new Elastic() {
         @Override
         SplitHost splitHost(ElasticHost host, SplitHost real) {
@@ -247,7 +247,7 @@ enum PlantedBug {
         }
     }),
 
-    /** A driver that does not know yet that another one has taken over changes the catalog. */
+    /** A deposed placement driver can still change the catalog. */
     DRIVERS_ARE_NOT_FENCED(new Elastic() {
         @Override
         Set<Fault.Kind> faults() {
@@ -267,7 +267,7 @@ enum PlantedBug {
         }
     }),
 
-    /** What was given away is deleted before the other shard has it. */
+    /** The source of a merge deletes a chunk before the target has stored the chunk. */
     DROPPED_BEFORE_IT_IS_TAKEN_IN(new Elastic() {
         @Override
         boolean leavesItStuck() {
@@ -287,7 +287,7 @@ enum PlantedBug {
         }
     }),
 
-    /** A merge loses what the slots have. */
+    /** A merge loses the entries of the moved slots. */
     ENTRIES_STAY_BEHIND_IN_A_MERGE(new Merging() {
         @Override
         Piece taken(Piece piece) {
@@ -295,7 +295,7 @@ enum PlantedBug {
         }
     }),
 
-    /** After a merge versions go on as if there had been none. */
+    /** The target of a merge ignores the source's versions, so versions decrease. */
     VERSIONS_GO_BACK_IN_A_MERGE(new Merging() {
         @Override
         Piece taken(Piece piece) {
@@ -303,7 +303,7 @@ enum PlantedBug {
         }
     }),
 
-    /** A merge brings back what had expired. */
+    /** The target of a merge ignores the source's log time, so expired keys reappear. */
     TIME_STAYS_BEHIND_IN_A_MERGE(new Merging() {
         @Override
         Piece taken(Piece piece) {
@@ -311,7 +311,7 @@ enum PlantedBug {
         }
     });
 
-    @SuppressWarnings("ImmutableEnumChecker") // mutations hold no state
+    @SuppressWarnings("ImmutableEnumChecker") // Mutations are stateless.
     final Mutation mutation;
 
     PlantedBug(Mutation mutation) {
@@ -353,7 +353,7 @@ enum PlantedBug {
         }
     }
 
-    /** Takes in something else than was given. */
+    /** A bug that alters a merge chunk when the target shard applies the chunk. */
     private abstract static class Merging extends Elastic {
 
         abstract Piece taken(Piece piece);

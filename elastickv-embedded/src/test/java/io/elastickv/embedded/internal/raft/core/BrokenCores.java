@@ -2,38 +2,38 @@ package io.elastickv.embedded.internal.raft.core;
 
 import java.util.random.RandomGenerator;
 
-/** Makes cores that break one rule, for simulations in other packages that must notice. */
+/** Creates Raft cores that break one rule, so that simulations in other packages can show that they detect the bug. */
 public final class BrokenCores {
 
-    /** Which rule; the letters are the rows of the hazards that the project's tests are named after. */
+    /** The rules that a core can be made to break. */
     public enum Rule {
-        /** A: only entries of the own term are committed by counting. */
+        /** A leader commits by counting replicas only for entries of its own term. */
         COMMIT_OWN_TERM,
-        /** B1: a read needs a round of a majority. */
+        /** A read needs a ReadIndex round that reaches a majority. */
         READ_QUORUM,
-        /** B2: only acknowledgements of a round begun after the read confirm it. */
+        /** Only the acknowledgements of a ReadIndex round that began after a read confirm that read. */
         READ_ROUND,
-        /** B4: no read before the term's first entry is committed. */
+        /** A leader serves no read before the first entry of its term is committed. */
         READ_AFTER_NOOP,
-        /** F: a follower commits only what it has verified. */
+        /** A follower commits only entries that it has verified against the leader's log. */
         COMMIT_VERIFIED,
-        /** H1: a snapshot never takes a state back. */
+        /** A snapshot never replaces a newer state. */
         SNAPSHOTS_GO_FORWARD,
-        /** I1: a configuration is in effect when it is appended. */
+        /** A configuration takes effect as soon as it is appended. */
         CONFIGURATION_ON_APPEND,
-        /** I1: one change at a time. */
+        /** Only one membership change is in progress at a time. */
         ONE_CHANGE,
-        /** Learners count in no majority. */
+        /** Learners do not count toward majorities. */
         LEARNERS_DO_NOT_COUNT,
-        /** Who may have forgotten what it acknowledged does not vote. */
+        /** A node that may have lost acknowledged entries does not vote. */
         NO_VOTE_WITHOUT_MEMORY,
-        /** Only what is durable is read back from the log. */
+        /** Only durable entries are read back from the log. */
         READ_BACK_DURABLE
     }
 
     private BrokenCores() {}
 
-    /** A core that breaks {@code broken}. */
+    /** Returns a core that breaks the rule {@code broken}. */
     public static RaftCore create(
             Rule broken,
             RaftConfig config,

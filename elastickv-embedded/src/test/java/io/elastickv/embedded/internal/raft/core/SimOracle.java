@@ -11,11 +11,12 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Raft's safety properties (Ongaro, figure 3.2) over a whole simulated cluster, checked at the event that breaks them.
+ * Checks Raft's safety properties (Ongaro, figure 3.2) across a simulated cluster, and reports a violation at the event
+ * that causes it.
  */
 final class SimOracle {
 
-    /** A property does not hold. */
+    /** Signals that a safety or liveness property does not hold. */
     static final class Violation extends AssertionError {
         private static final long serialVersionUID = 1;
 
@@ -24,7 +25,7 @@ final class SimOracle {
         }
     }
 
-    /** Who has, or had before it was lost, an entry on its disk. */
+    /** Reports whether a member has an entry on its disk, or had the entry before losing data. */
     interface Copies {
         boolean has(String member, long index, long term);
     }
@@ -38,15 +39,15 @@ final class SimOracle {
     private final List<Committed> committed = new ArrayList<>();
     private final Copies copies;
 
-    /** By the index from which on they are committed. */
+    /** The committed configurations, by the index of their entry. */
     private final TreeMap<Long, Configuration> configurations = new TreeMap<>();
-    /** Everything that somebody may take to be in effect; by index. */
+    /** The uncommitted configurations that may be in effect on some node, by the index of their entry. */
     private final TreeMap<Long, Set<Configuration>> proposed = new TreeMap<>();
 
     private long acknowledgedIndex;
-    /** Entries of terms up to this one may have been lost by everybody at once; 0 if that never happened. */
+    /** The highest term whose entries all nodes may have lost in a power cut, or 0 if there was no such power cut. */
     private long powerCutTerm;
-    /** Nothing was committed since. */
+    /** Whether no entry has been committed since the last power cut. */
     private boolean undecided;
 
     int leaderChanges;
@@ -57,7 +58,7 @@ final class SimOracle {
         this.copies = copies;
     }
 
-    /** Election safety, and leader completeness. */
+    /** Checks election safety and leader completeness. */
     void leads(String node, long term, SimLog log) {
         String other = leaders.putIfAbsent(term, node);
         if (other == null) {
@@ -77,7 +78,10 @@ final class SimOracle {
         }
     }
 
-    /** Log matching: index and term name one entry with one history. Also: a leader never uses them twice (D2). */
+    /**
+     * Checks log matching: an index and a term identify one entry with one history. This also detects a leader that
+     * reuses an index and term.
+     */
     void appended(String node, LogEntry entry, long previousTerm) {
         Placed placed = new Placed(entry, previousTerm);
         Placed other = entries.putIfAbsent(entry.index() << 20 | entry.term(), placed);
@@ -89,10 +93,10 @@ final class SimOracle {
         }
     }
 
-    /** State machine safety, and that what is committed is durable on a majority of the voters. */
+    /** Checks state machine safety, and that a committed entry is durable on a majority of the voters. */
     void applied(String node, LogEntry entry, long nodeTerm) {
         if (entry.term() <= powerCutTerm) {
-            return; // perhaps of what was lost: it matters when it is served
+            return; // The entry may belong to the lost history, which matters only if a read observes it.
         }
         if (undecided) {
             decide(entry, nodeTerm);
@@ -122,14 +126,17 @@ final class SimOracle {
         }
     }
 
-    /** All have lost their memory at once: whatever was committed may be gone, until something is committed again. */
+    /**
+     * Records that all nodes lost their unsynced entries at once. Any committed entry may be gone, so the history is
+     * undecided until the next commit.
+     */
     void powerCut() {
         powerCutTerm = leaders.keySet().stream().mapToLong(term -> term).max().orElse(0);
         undecided = true;
         acknowledgedIndex = 0;
     }
 
-    /** The first entry that is committed after a power cut decides what the history is. */
+    /** Rebuilds the committed history from the first entry that is committed after a power cut. */
     private void decide(LogEntry first, long byTerm) {
         undecided = false;
         committed.clear();
@@ -151,7 +158,7 @@ final class SimOracle {
         return found > c.voters().size() / 2;
     }
 
-    /** Committed configurations differ from each other by one member. */
+    /** Checks that consecutive committed configurations differ by at most one voter. */
     private void configurationCommitted(LogEntry entry) {
         Configuration before = configurations.lastEntry().getValue();
         Configuration now = Configuration.decode(entry.payload());
@@ -167,7 +174,8 @@ final class SimOracle {
     }
 
     /**
-     * What may be in effect for somebody who has an entry at {@code index}: what is committed there, or proposed since.
+     * Returns the configurations that may be in effect on a node that has an entry at {@code index}. These are the
+     * configuration committed at that index and all later configurations.
      */
     Collection<Configuration> possible(long index) {
         Set<Configuration> all = new HashSet<>();
@@ -177,7 +185,7 @@ final class SimOracle {
         return all;
     }
 
-    /** What may be in effect for anybody from now on. */
+    /** Returns the configurations that may be in effect on any node from now on. */
     Collection<Configuration> possible() {
         return possible(configurations.lastKey());
     }
@@ -186,7 +194,10 @@ final class SimOracle {
         return configurations.lastEntry().getValue();
     }
 
-    /** A checkpoint holds what was committed up to its index, and the members as of then if they are known at all. */
+    /**
+     * Checks that a checkpoint has the committed term of its index. Its configuration must be the one committed at that
+     * index, or empty if the node knows no configuration.
+     */
     void checkpoint(String node, long index, long term, Configuration configuration) {
         if (term <= powerCutTerm) {
             return;
@@ -210,7 +221,7 @@ final class SimOracle {
         acknowledgedIndex = Math.max(acknowledgedIndex, entry.index());
     }
 
-    /** A read was served from a state that contains everything up to {@code index}, whose entry has {@code term}. */
+    /** Checks a read that was served from the state at {@code index}, where the entry has the given {@code term}. */
     void served(String node, long index, long term) {
         if (undecided
                 || index > committed.size()
@@ -221,7 +232,9 @@ final class SimOracle {
         acknowledgedIndex = Math.max(acknowledgedIndex, index);
     }
 
-    /** What a read that starts now must see: all that was acknowledged to anybody, or seen by an earlier read. */
+    /**
+     * Returns the lowest index that a new read must observe: the highest index that was acknowledged or read so far.
+     */
     long readFloor() {
         return acknowledgedIndex;
     }

@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Bases, removed groups, segments that are freed and written again. */
+/** Tests log bases, the removal of groups, and the freeing and recycling of segments. */
 @QuietLog
 class LogCompactionTest {
 
@@ -43,7 +43,9 @@ class LogCompactionTest {
         assertThat(future.awaitDurable()).isTrue();
     }
 
-    /** Entries up to {@code last} of group {@code group}, about three to a segment. */
+    /**
+     * Appends and commits the entries of {@code group} up to index {@code last}. About three entries fill a segment.
+     */
     private static void fill(NodeLog log, Model model, int group, long last) {
         for (long i = model.group(group).lastIndex() + 1; i <= last; i++) {
             write(
@@ -185,9 +187,9 @@ class LogCompactionTest {
         }
     }
 
-    /** Hazard L1: reinitialising after a snapshot loses what is appended afterwards. */
+    /** Resetting the log for a snapshot must not lose the entries that are appended afterwards. */
     @Test
-    void hazardL1AfterAnInstalledSnapshotWhatIsAppendedIsThereAfterACrash() {
+    void entriesAppendedAfterASnapshotSurviveACrash() {
         for (Unsynced unsynced : Unsynced.values()) {
             FaultyFiles files = new FaultyFiles();
             Model model = new Model();
@@ -208,15 +210,16 @@ class LogCompactionTest {
         }
     }
 
-    /** Hazard L2: a stale file resurrects deleted entries. */
+    /** The old contents of a recycled segment file must not bring deleted entries back. */
     @Test
-    void hazardL2WhatAnEarlierLifeOfAFileHoldsIsNeverTakenForEntries() {
+    void staleContentsOfARecycledSegmentAreNeverReadAsEntries() {
         FaultyFiles files = new FaultyFiles();
         Model model = new Model();
         NodeLog log = NodeLog.open(options(files));
         for (int round = 1; round <= 30; round++) {
             fill(log, model, 1, round * 4L);
-            // Short and long entries, so that frames of different lives begin at different places and at the same.
+            // Entry sizes vary, so that old and new frames of a recycled file start at both equal and different
+            // offsets.
             write(
                     log,
                     model,
@@ -228,7 +231,7 @@ class LogCompactionTest {
             try (NodeLog again = NodeLog.open(options(left))) {
                 assertThat(model.difference(again)).isNull();
             }
-            // Cut anywhere in the last frame, and with all of an earlier life behind it.
+            // Tear the last frame at many offsets, and put stale segment contents behind the tear.
             Path last = files.files().stream()
                     .filter(file -> file.toString().endsWith(".wal"))
                     .reduce((a, b) -> b)
@@ -244,7 +247,7 @@ class LogCompactionTest {
                     assertThat(again.group(1).lastIndex()).isLessThanOrEqualTo(round * 4L);
                     assertThat(again.group(2).lastIndex()).isLessThanOrEqualTo(round);
                 } catch (LogCorruptException e) {
-                    // what was cut off was more than one frame
+                    // The tear damaged more than the last frame.
                 }
             }
         }
@@ -252,12 +255,13 @@ class LogCompactionTest {
     }
 
     /**
-     * Lives of equal layout: where a torn frame was not written, records of an earlier life, or of an earlier torn
-     * frame, begin at the very places where its own would. A record as long as the opening mark's frame makes it so
-     * after a restart too.
+     * All frames have the same layout. In the unwritten part of a torn frame, stale records therefore start at exactly
+     * the offsets of the missing records. The stale records come from an earlier use of the file or from an earlier
+     * torn frame. Each record is as long as the frame that marks the opening of the log, so the offsets also match
+     * after a restart.
      */
     @Test
-    void hazardL2RecordsOfAnEarlierLifeAreNotTakenIntoATornFrame() {
+    void staleRecordsNeverCompleteATornFrame() {
         for (int round = 0; round < 60 * ROUNDS; round++) {
             long seed = new Random().nextLong();
             Random random = new Random(seed);
@@ -361,7 +365,7 @@ class LogCompactionTest {
         try (NodeLog log = NodeLog.open(options(files))) {
             write(log, model, new Model.Step().base(1, 20, 1));
         }
-        // As if the names had not become durable: any of the old segments is still there.
+        // Simulate renames and deletions that were not durable: a random subset of the freed segments still exists.
         List<String> freed = new ArrayList<>(names(before, ".wal"));
         freed.removeAll(names(files, ".wal"));
         assertThat(freed).hasSizeGreaterThan(4);
@@ -380,7 +384,7 @@ class LogCompactionTest {
                 assertThat(names(left, ".spare").size()).isLessThanOrEqualTo(2);
             }
         }
-        // Whereas before, each was needed.
+        // Before the compaction, the loss of any of these segments is corruption.
         for (String name : freed) {
             FaultyFiles damaged = killed(before).remove(DIRECTORY.resolve(name));
             assertThatThrownBy(() -> NodeLog.open(options(damaged)))
@@ -417,7 +421,7 @@ class LogCompactionTest {
                         }
                         read.incrementAndGet();
                     } catch (EntriesGoneException e) {
-                        // the writer was faster
+                        // The writer freed the segment first.
                     } catch (Throwable e) {
                         wrong.compareAndSet(null, e);
                         return;
@@ -448,7 +452,7 @@ class LogCompactionTest {
         return new LogEntry(index, 1, EntryKind.COMMAND, payload);
     }
 
-    /** The reader planned, then the segment was freed and written again, then the reader reads. */
+    /** The segment is freed and recycled after the reader has located its entries, but before the reader reads them. */
     @Test
     void aReadPlannedBeforeItsSegmentWasWrittenAgainIsGone() {
         FaultyFiles files = new FaultyFiles();
@@ -558,7 +562,7 @@ class LogCompactionTest {
     @Test
     void basesThatNoCorrectHostAsksForPoisonTheLog() {
         List<Model.Step> wrong = List.of(
-                new Model.Step().base(1, 5, 2), // committed, of another term
+                new Model.Step().base(1, 5, 2), // Conflicts with the term of a committed entry.
                 new Model.Step().base(1, 8, 1).base(1, 8, 2),
                 new Model.Step().base(1, 20, 0),
                 new Model.Step().base(1, -1, 1));
@@ -573,7 +577,7 @@ class LogCompactionTest {
             try {
                 step.apply(copy, batch);
             } catch (RuntimeException e) {
-                // the model cannot follow
+                // The model cannot represent some invalid steps.
             }
             log.submit(batch);
             log.step();

@@ -19,11 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What the stock protocol got wrong with snapshots, as far as it can be seen through operations over real channels; see
- * {@link HazardIT} for the rest.
+ * Checks, through client operations over real channels, that snapshots and checkpoints never lose or repeat writes.
+ * {@link ReplicationSafetyIT} covers reads, retries and failover.
  */
 @Timeout(180)
-final class HazardStateIT {
+final class SnapshotSafetyIT {
 
     private static final Bytes KEY = Bytes.utf8("key");
 
@@ -31,7 +31,7 @@ final class HazardStateIT {
         return Bytes.utf8("" + i);
     }
 
-    /** A cluster whose log goes on without whoever is away, because checkpoints are made all the time. */
+    /** Starts a cluster that writes checkpoints so often that an absent replica soon needs a snapshot. */
     private static LocalCluster withCheckpoints() {
         return LocalCluster.builder()
                 .shards(1)
@@ -44,7 +44,7 @@ final class HazardStateIT {
         return ((EmbeddedNode) cluster.node(member)).checkpointCounts();
     }
 
-    /** Writes until the others have checkpoints, and their logs begin later, than {@code away} knows. */
+    /** Writes until the other replicas have compacted their logs beyond the last entry of replica {@code away}. */
     private static void leaveBehind(LocalCluster cluster, int away) {
         int present = (away + 1) % 3;
         long before = counts(cluster, present).written();
@@ -58,7 +58,7 @@ final class HazardStateIT {
     }
 
     private static void awaitInstalled(LocalCluster cluster, int member) {
-        Awaitility.await("the state of another replica")
+        Awaitility.await("a snapshot is installed")
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> counts(cluster, member).installed() > 0);
     }
@@ -70,9 +70,9 @@ final class HazardStateIT {
                 .orElse(0L);
     }
 
-    /** H1: a late or second snapshot rolled a follower back behind entries that it had acknowledged. */
+    /** A late or duplicate snapshot must not roll a follower back behind entries that it has acknowledged. */
     @Test
-    void aFollowerNeverGoesBackWhileItGetsStates() {
+    void installingSnapshotsNeverRollsAFollowerBack() {
         try (LocalCluster cluster = withCheckpoints()) {
             int away = (cluster.awaitLeaderOf(0) + 1) % 3;
             int present = (away + 1) % 3;
@@ -116,9 +116,9 @@ final class HazardStateIT {
         }
     }
 
-    /** H2: an install that failed left the new snapshot, the old log and a state machine without anything. */
+    /** A failed snapshot installation must leave the follower's previous state intact. */
     @Test
-    void aStateThatCannotBeStoredLeavesTheOldOneServing() throws IOException {
+    void aSnapshotThatCannotBeStoredLeavesTheOldStateServing() throws IOException {
         try (LocalCluster cluster = withCheckpoints()) {
             int away = (cluster.awaitLeaderOf(0) + 1) % 3;
             int present = (away + 1) % 3;
@@ -129,10 +129,10 @@ final class HazardStateIT {
             Path checkpoints = cluster.directoryOf(away).resolve("checkpoints").resolve("0");
             Path aside = checkpoints.resolveSibling("aside");
             Files.move(checkpoints, aside);
-            Files.createFile(checkpoints); // nothing can be stored below a file
+            Files.createFile(checkpoints); // No checkpoint can be stored below a regular file.
             cluster.heal();
             cluster.store(present).put(KEY, number(8));
-            Awaitility.await("somebody reads its state")
+            Awaitility.await("another replica serves a snapshot")
                     .until(() -> counts(cluster, present).served()
                                     + counts(cluster, (away + 2) % 3).served()
                             > 0);
@@ -145,7 +145,7 @@ final class HazardStateIT {
         }
     }
 
-    /** J1: a crash between writing a snapshot and truncating the log replayed entries on top of it. */
+    /** After a crash between writing a checkpoint and truncating the log, replay must skip the checkpoint's entries. */
     @Test
     void entriesInACheckpointAreNotAppliedAgainAfterARestart() {
         try (LocalCluster cluster = withCheckpoints()) {
@@ -174,9 +174,9 @@ final class HazardStateIT {
         }
     }
 
-    /** X2: a survivor that lags so far that the log does not suffice was never caught up under load. */
+    /** A follower that lags beyond the start of the log must catch up from a snapshot while the load continues. */
     @Test
-    void aSurvivorThatNeedsAWholeStateCatchesUpUnderLoad() {
+    void aSurvivorThatNeedsASnapshotCatchesUpUnderLoad() {
         long seed = System.nanoTime();
         try (LocalCluster cluster = withCheckpoints()) {
             int leader = cluster.awaitLeaderOf(0);
@@ -190,7 +190,7 @@ final class HazardStateIT {
                 cluster.heal();
                 cluster.crash(leader);
                 Duration pause = load.awaitProgress(50);
-                System.out.println("a leader crashed while a follower lacked the whole state: writes went on after "
+                System.out.println("a leader crashed while a follower needed a snapshot: writes resumed after "
                         + pause.toMillis() + " ms");
                 assertThat(pause).isLessThan(Duration.ofSeconds(10));
                 load.stopAndVerify("survivor without state, seed " + seed);

@@ -15,9 +15,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 @Quiet
 @Tag("extended")
-class SimulationTeethTest {
+class PlantedBugsTest {
 
-    private static final int SEEDS = Integer.getInteger("sim.teeth", 1_000);
+    private static final int SEEDS = Integer.getInteger("sim.bug.seeds", 1_000);
 
     /**
      * The seeds that showed what is rare when it was searched last. They are tried first; if they do not show it any

@@ -11,17 +11,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The simulator notices when a rule is broken: each of the stock protocol's mistakes is found within some seeds. */
+/**
+ * Breaks one rule of Raft at a time, and checks that the core simulation finds each bug within a bounded number of
+ * seeds.
+ */
 @Tag("simulation")
 @Tag("slow")
 @Tag("extended")
-class SimulatorTeethTest {
+class CorePlantedBugsTest {
 
-    private static final int SEEDS = Integer.getInteger("sim.teeth", 4_000);
+    private static final int SEEDS = Integer.getInteger("sim.bug.seeds", 4_000);
 
     /**
-     * The seeds that showed what is rare when it was searched last. They are tried first; if they do not show it any
-     * more, all are.
+     * The seeds that most recently exposed the rare bugs. The test tries such a seed first, and searches all seeds if
+     * that seed does not expose the bug.
      */
     private static final Map<Broken, Integer> SHOWN_BY = Map.of(
             Broken.OLD_TERMS_COMMITTED_BY_COUNTING, 67,
@@ -31,35 +34,37 @@ class SimulatorTeethTest {
             Broken.SUFFIX_KEPT_AFTER_A_SNAPSHOT_THAT_DOES_NOT_MATCH, 109);
 
     enum Broken {
-        /** Row A. */
+        /** The leader commits entries of earlier terms by counting replicas (Ongaro, figure 3.7). */
         OLD_TERMS_COMMITTED_BY_COUNTING(new SimMutation(SimCluster.Profile.LEADERS_DIE_YOUNG, new Rules() {
             @Override
             boolean commitsByCounting(long entryTerm, long currentTerm) {
                 return true;
             }
         })),
-        /** Row B1. */
+        /** The leader serves a read without a ReadIndex round that reaches a majority. */
         READS_WITHOUT_A_ROUND(new SimMutation(SimCluster.Profile.ECHOES, new Rules() {
             @Override
             int readQuorum(int quorum) {
                 return 1;
             }
         })),
-        /** A follower's request is taken for a round although it and the leader are no majority. */
+        /**
+         * A follower's request replaces the ReadIndex round, although the follower and the leader are not a majority.
+         */
         FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY(new SimMutation(SimCluster.Profile.MEMBERSHIP, new Rules() {
             @Override
             boolean confirmsItsOwnReads(boolean bothVote, int quorum) {
                 return true;
             }
         })),
-        /** Row B2. */
+        /** Acknowledgements that were sent before a ReadIndex round confirm that round. */
         ROUNDS_CONFIRMED_BY_EARLIER_ACKS(new SimMutation(SimCluster.Profile.ECHOES, new Rules() {
             @Override
             long answeredRound(long roundInAnswer, long currentRound) {
                 return currentRound;
             }
         })),
-        /** Row B3. */
+        /** The acknowledgement of one follower also counts for a second follower. */
         ACKS_COUNTED_TWICE(new SimMutation() {
             @Override
             RaftMessage sent(SimCluster cluster, SimNode from, String to, RaftMessage message) {
@@ -74,35 +79,35 @@ class SimulatorTeethTest {
                 return message;
             }
         }),
-        /** Row B4. */
+        /** A new leader serves reads before the first entry of its term is committed. */
         READS_BEFORE_THE_NOOP(new SimMutation(null, new Rules() {
             @Override
             boolean servesReads(long commitIndex, long termStartIndex) {
                 return true;
             }
         })),
-        /** Row C. */
+        /** A node forgets its vote in a crash. */
         VOTES_FORGOTTEN_IN_A_CRASH(new SimMutation(SimCluster.Profile.CONTESTED_ELECTIONS) {
             @Override
             HardState restoredHardState(HardState durable) {
                 return new HardState(durable.term(), null);
             }
         }),
-        /** Row C. */
+        /** A node sends its vote before the vote is durable. */
         VOTES_SENT_BEFORE_THEY_ARE_DURABLE(new SimMutation(SimCluster.Profile.CONTESTED_ELECTIONS) {
             @Override
             boolean waitsForDurability() {
                 return false;
             }
         }),
-        /** Row D1. */
+        /** A node acknowledges entries before they are durable. */
         APPENDS_ACKNOWLEDGED_BEFORE_THEY_ARE_DURABLE(new SimMutation() {
             @Override
             boolean durableTooEarly() {
                 return true;
             }
         }),
-        /** A disk that lies about fsync. */
+        /** The disk loses entries that it reported as synced. */
         LOG_TAIL_LOST(new SimMutation() {
             @Override
             SimLog restoredLog(SimLog durable, RandomGenerator random) {
@@ -110,7 +115,7 @@ class SimulatorTeethTest {
                 return durable;
             }
         }),
-        /** Row E1. */
+        /** A follower acknowledges its last index instead of the last index verified against the leader's log. */
         ACKS_NAME_THE_LAST_INDEX(new SimMutation() {
             @Override
             RaftMessage sent(SimCluster cluster, SimNode from, String to, RaftMessage message) {
@@ -120,14 +125,14 @@ class SimulatorTeethTest {
                         : message;
             }
         }),
-        /** Row F. */
+        /** A follower commits entries that it has not verified against the leader's log. */
         FOLLOWERS_COMMIT_WHAT_IS_NOT_VERIFIED(new SimMutation(null, new Rules() {
             @Override
             long committable(long leaderCommitIndex, long verifiedIndex, long lastIndex) {
                 return Math.min(leaderCommitIndex, lastIndex);
             }
         })),
-        /** Rows G1 and G2. */
+        /** The vote of one node also counts for a second node. */
         VOTES_COUNTED_TWICE(new SimMutation() {
             @Override
             RaftMessage sent(SimCluster cluster, SimNode from, String to, RaftMessage message) {
@@ -142,112 +147,117 @@ class SimulatorTeethTest {
                 return message;
             }
         }),
-        /** Row H1. */
+        /** A node installs a snapshot that is older than its state. */
         OLD_SNAPSHOTS_ROLL_BACK(new SimMutation(SimCluster.Profile.SNAPSHOTS, new Rules() {
             @Override
             boolean acceptsSnapshot(long index, long appliedIndex) {
                 return true;
             }
         })),
-        /** Ongaro, figure 5.3. */
+        /** The entries after a snapshot are kept although the log does not match the snapshot (Ongaro, figure 5.3). */
         SUFFIX_KEPT_AFTER_A_SNAPSHOT_THAT_DOES_NOT_MATCH(new SimMutation(SimCluster.Profile.SNAPSHOTS, new Rules() {
             @Override
             boolean keepsSuffix(boolean entryMatches) {
                 return true;
             }
         })),
-        /** Row I1. */
+        /** A configuration takes effect when it is committed instead of when it is appended. */
         CONFIGURATIONS_IN_EFFECT_WHEN_COMMITTED(new SimMutation(SimCluster.Profile.MEMBERSHIP, new Rules() {
             @Override
             Configuration inEffect(Configurations configurations, long commitIndex) {
                 return configurations.at(commitIndex);
             }
         })),
-        /** Row I1. */
+        /** A membership change starts before the previous change is committed. */
         TWO_CHANGES_AT_ONCE(new SimMutation(SimCluster.Profile.MEMBERSHIP, new Rules() {
             @Override
             boolean mayChange(long configurationIndex, long commitIndex) {
                 return true;
             }
         })),
-        /** Row I1, and the errata of Ongaro, 4.1. */
+        /** The leader changes the membership before an entry of its own term is committed (errata of Ongaro, 4.1). */
         CHANGES_BEFORE_AN_ENTRY_OF_THE_OWN_TERM(new SimMutation(SimCluster.Profile.MEMBERSHIP, new Rules() {
             @Override
             boolean mayChangeInTerm(long commitIndex, long termStartIndex) {
                 return true;
             }
         })),
-        /** Row I2. */
+        /** A node forgets the configuration entries of its log in a crash. */
         CONFIGURATIONS_FORGOTTEN_IN_A_CRASH(new SimMutation(SimCluster.Profile.MEMBERSHIP) {
             @Override
             List<LogEntry> restoredConfigurations(List<LogEntry> durable) {
                 return List.of();
             }
         }),
-        /** Ongaro, 4.2.1. */
+        /** Learners count toward majorities (Ongaro, 4.2.1). */
         LEARNERS_COUNTED(new SimMutation(SimCluster.Profile.MEMBERSHIP, new Rules() {
             @Override
             boolean learnersCount() {
                 return true;
             }
         })),
-        /** A node without its disk votes as if it remembered. */
+        /** A node that lost its disk rejoins and votes under its old identity. */
         WIPED_NODES_COME_BACK_UNDER_THEIR_NAME(new SimMutation(SimCluster.Profile.SNAPSHOTS) {
             @Override
             String nameAfterWipe(String before, String fresh) {
                 return before;
             }
         }),
-        /** A node that has lost the end of its log votes as if it had not. */
+        /** A node votes although it has lost the end of its log. */
         VOTES_WITHOUT_MEMORY(new SimMutation(SimCluster.Profile.SNAPSHOTS, new Rules() {
             @Override
             boolean votesWithoutMemory() {
                 return true;
             }
         })),
-        /** After all have lost their memory, what one has in a checkpoint is not what the others have. */
+        /**
+         * After all nodes have lost the ends of their logs, a node assumes that its committed entries match the
+         * leader's entries.
+         */
         COMMITTED_TAKEN_FOR_AGREED(new SimMutation(SimCluster.Profile.POWER_CUTS, new Rules() {
             @Override
             boolean takesCommittedForAgreed() {
                 return true;
             }
         })),
-        /** Ongaro, 6.4.1: a follower helps to elect another leader as soon as it is told that its own is gone. */
+        /**
+         * A follower votes as soon as its leader is reported unreachable, despite its lease promise (Ongaro, 6.4.1).
+         */
         PROMISES_NOT_KEPT(new Leasing(new Rules() {
             @Override
             boolean keepsPromises() {
                 return false;
             }
         })),
-        /** A follower that was restarted does not know that it promised something. */
+        /** A follower forgets its lease promise in a restart. */
         PROMISES_FORGOTTEN_IN_A_CRASH(new Leasing(new Rules() {
             @Override
             boolean remembersPromises() {
                 return false;
             }
         })),
-        /** A leader takes the whole time that its followers grant by their clocks. */
+        /** The leader uses the whole promised time, without a margin for clock drift. */
         LEASES_WITHOUT_A_MARGIN(new Leasing(new Rules() {
             @Override
             long usableLease(long askedNanos) {
                 return askedNanos;
             }
         })),
-        /** A leader goes on reading while the one that it has handed over to is elected. */
+        /** The leader keeps serving reads under its lease while the target of a leadership transfer is elected. */
         LEASES_KEPT_IN_A_TRANSFER(new Leasing(new Rules() {
             @Override
             boolean givesLeaseUp() {
                 return false;
             }
         })),
-        /** The host takes the time of its loop's last turn for the present. */
+        /** The host checks the leader lease against the clock reading of its previous tick. */
         LEASES_JUDGED_BY_AN_OLD_CLOCK(new Leasing(Rules.RAFT) {
             @Override
             boolean readsClockAnew() {
                 return false;
             }
         }),
-        /** What is assumed of clocks does not hold. */
+        /** Clock rates differ by more than leader leases assume. */
         CLOCKS_THAT_RUN_TOO_DIFFERENTLY(new Leasing(Rules.RAFT) {
             @Override
             double clockDrift() {
@@ -267,7 +277,7 @@ class SimulatorTeethTest {
             }
         }
 
-        @SuppressWarnings("ImmutableEnumChecker") // mutations hold no state
+        @SuppressWarnings("ImmutableEnumChecker") // Mutations are stateless.
         final SimMutation mutation;
 
         Broken(SimMutation mutation) {
@@ -285,7 +295,7 @@ class SimulatorTeethTest {
             try {
                 new SimCluster(seed, rule.mutation).run();
             } catch (IllegalStateException | SimOracle.Violation e) {
-                // What is merely stuck does not count: the broken promise itself must show.
+                // A stuck cluster does not count. The simulation must detect a safety violation.
                 String message = String.valueOf(e.getMessage());
                 found = message.startsWith("liveness") ? null : message;
             }

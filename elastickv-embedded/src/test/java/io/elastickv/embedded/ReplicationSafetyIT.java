@@ -18,10 +18,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the stock protocol got wrong, as far as it can be seen through operations over real channels. The letters are
- * those of the list of hazards; the others are tested on the consensus core.
+ * Checks, through client operations over real channels, that reads, retries and failover do not have the faults listed
+ * in {@code docs/jgroups-raft-findings.md}. {@code RaftSafetyTest} checks the remaining rules on the Raft core.
  */
-final class HazardIT {
+final class ReplicationSafetyIT {
 
     private static final Bytes KEY = Bytes.utf8("key");
 
@@ -53,7 +53,7 @@ final class HazardIT {
         return Bytes.utf8("" + i);
     }
 
-    /** B1: a read on an isolated leader answered, and acknowledged what was not replicated. */
+    /** An isolated leader must not answer a read, and a read must not cause it to acknowledge an unreplicated write. */
     @Test
     void readsOnAnIsolatedLeaderNeitherAnswerNorAcknowledge() {
         for (int round = 0; round < 2; round++) {
@@ -76,11 +76,11 @@ final class HazardIT {
     }
 
     /**
-     * B2, B3: acks from before the read, or two of one follower, confirmed it. A leader that hears only one way is not
-     * heard.
+     * The leader can receive messages but cannot send any. Neither acknowledgements from before the read nor two
+     * acknowledgements from one follower may confirm the read.
      */
     @Test
-    void aLeaderThatOnlyHearsAnswersNothing() {
+    void aLeaderThatCannotSendAnswersNoRead() {
         cluster.store(0).put(KEY, KEY);
         int leader = cluster.awaitLeaderOf(0);
         cluster.cutOneWay(leader, (leader + 1) % 3);
@@ -94,14 +94,14 @@ final class HazardIT {
         assertThat(cluster.store(leader).get(KEY).map(VersionedValue::value)).contains(number(1));
     }
 
-    /** B4: a new leader served reads that missed acknowledged writes. */
+    /** A read on a new leader must see every write that the previous leader acknowledged. */
     @Test
-    void aNewLeaderNeverMissesWhatTheOldOneAcknowledged() throws InterruptedException {
+    void aNewLeaderSeesEveryAcknowledgedWrite() throws InterruptedException {
         for (int i = 0; i < 12; i++) {
             int leader = cluster.awaitLeaderOf(0);
             int next = (leader + 1 + i % 2) % 3;
             cluster.store(leader).put(KEY, number(i));
-            // The reads are asked of the next leader while it is becoming that.
+            // The reads go to the next leader while the leadership is changing.
             boolean byTransfer = i % 4 != 3;
             Thread change = new Thread(() -> {
                 if (byTransfer) {
@@ -124,11 +124,11 @@ final class HazardIT {
         try {
             cluster.node(to).admin().transferLeadership(0, LocalCluster.nameOf(to), Duration.ofSeconds(2));
         } catch (ElastickvException e) {
-            // The test is about reads, whoever leads.
+            // A failed transfer does not matter, because the reads must be correct under any leader.
         }
     }
 
-    /** K: retries across a change of leader counted twice. Every increment must return another number. */
+    /** A retry after a leader change must not count twice, so every increment must return a different number. */
     @Test
     void retriesAcrossChangesOfLeaderTakeEffectOnce() {
         long seed = System.nanoTime();
@@ -139,12 +139,12 @@ final class HazardIT {
             }
             load.stopAndVerify("15 transfers, seed " + seed);
             assertThat(load.unknown())
-                    .as("nothing was lost, so nothing is unknown")
+                    .as("operations with an unknown outcome, although no message was lost")
                     .isZero();
         }
     }
 
-    /** X2: a lagging survivor was caught up only when the group was idle, so a leader's crash stalled all writes. */
+    /** A lagging follower must catch up under load. Otherwise, the leader's crash would stall all writes. */
     @Test
     void aLaggingSurvivorCatchesUpUnderLoad() {
         long seed = System.nanoTime();
@@ -162,7 +162,7 @@ final class HazardIT {
             cluster.crash(leader);
             Duration pause = load.awaitProgress(50);
             System.out.println(
-                    "a leader crashed while a follower lacked 20 MB: writes went on after " + pause.toMillis() + " ms");
+                    "a leader crashed while a follower lacked 20 MB: writes resumed after " + pause.toMillis() + " ms");
             assertThat(pause).isLessThan(Duration.ofSeconds(5));
             load.stopAndVerify("lagging survivor, seed " + seed);
         }

@@ -12,10 +12,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * What an audit of the stock jgroups-raft found, row by row, asked of this core. The rows about files (D3, D4, L2)
- * belong to other parts.
+ * Checks the safety rules that Raft implementations commonly break, including those listed in
+ * {@code docs/jgroups-raft-findings.md}. The tests of the log package cover the rules about files.
  */
-class RaftHazardsTest {
+class RaftSafetyTest {
 
     private final ScriptedCluster three = new ScriptedCluster(3);
 
@@ -42,7 +42,7 @@ class RaftHazardsTest {
         cluster.drain(to);
     }
 
-    /** A node n1 of three with a planted log. */
+    /** Restarts n1, one of three nodes, with the given term and log. */
     private ScriptedCluster planted(long term, LogEntry... entries) {
         three.crash("n1");
         three.plantLog("n1", new HardState(term, null), entries);
@@ -51,10 +51,10 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowAEntriesOfEarlierTermsAreNotCommittedByCounting() {
+    void entriesOfEarlierTermsAreNotCommittedByCountingReplicas() {
         ScriptedCluster c = planted(2, entry(1, 1), entry(2, 2));
         c.isolate("n3");
-        c.elect("n1"); // settles: everything is on n2 too
+        c.elect("n1"); // The election also replicates the whole log to n2.
         assertThat(c.core("n1").commitIndex()).isEqualTo(3);
 
         ScriptedCluster other = new ScriptedCluster(3);
@@ -69,13 +69,13 @@ class RaftHazardsTest {
         assertThat(other.core("n1").role()).isEqualTo(Role.LEADER);
         step(other, "n1", "n2", ack(3, 2, 0));
         step(other, "n1", "n3", ack(3, 2, 0));
-        assertThat(other.core("n1").commitIndex()).isZero(); // index 2 is on all three, but of term 2
+        assertThat(other.core("n1").commitIndex()).isZero(); // Index 2 is on all three nodes, but belongs to term 2.
         step(other, "n1", "n2", ack(3, 3, 0));
         assertThat(other.core("n1").commitIndex()).isEqualTo(3);
     }
 
     @Test
-    void rowB1AnIsolatedLeaderAnswersNoReadAndCommitsNoWrite() {
+    void anIsolatedLeaderAnswersNoReadAndCommitsNoWrite() {
         three.elect("n1");
         three.isolate("n1");
         three.propose("n1", "pending");
@@ -91,7 +91,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowB2AnAckFromBeforeTheReadDoesNotConfirmIt() {
+    void anAckFromBeforeAReadDoesNotConfirmTheRead() {
         three.elect("n1");
         three.pass(100);
         three.deliver("n1", "n2");
@@ -106,7 +106,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowB2ARoundIsNotConfirmedByAnAnswerFromAnEarlierTerm() {
+    void anAckFromAnEarlierTermDoesNotConfirmARead() {
         three.elect("n1");
         three.isolate("n1");
         three.read("n1", 7);
@@ -115,7 +115,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowB3TwoAcksOfOneFollowerCountAsOne() {
+    void twoAcksOfOneFollowerCountOnce() {
         ScriptedCluster five = new ScriptedCluster(5);
         five.elect("n1");
         five.isolate("n1");
@@ -132,7 +132,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowB3StrangersDoNotCount() {
+    void onlyAcksFromFollowersCount() {
         three.elect("n1");
         three.isolate("n1");
         three.propose("n1", "x");
@@ -142,7 +142,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowB4ANewLeaderServesNoReadBeforeItsNoopIsCommitted() {
+    void aNewLeaderServesNoReadBeforeItsNoopIsCommitted() {
         three.elect("n1");
         three.propose("n1", "acknowledged");
         three.settle();
@@ -156,7 +156,7 @@ class RaftHazardsTest {
         three.deliver("n2", "n3");
         three.deliver("n3", "n2");
         assertThat(three.core("n2").role()).isEqualTo(Role.LEADER);
-        assertThat(three.core("n2").commitIndex()).isLessThan(2); // it does not know yet
+        assertThat(three.core("n2").commitIndex()).isLessThan(2); // n2 does not know yet that entry 2 is committed.
         three.read("n2", 7);
         step(three, "n2", "n3", ack(three.core("n2").term(), 2, 0));
         assertThat(three.readsReady).isEmpty();
@@ -166,7 +166,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowCAppendingOlderEntriesNeverLowersTheTerm() {
+    void appendingOlderEntriesNeverLowersTheTerm() {
         step(three, "n1", "n2", append(7, 0, 0, 0, entry(1, 2), entry(2, 3)));
         assertThat(three.durableState("n1").term()).isEqualTo(7);
         step(three, "n1", "n2", append(7, 1, 2, 0, entry(2, 4)));
@@ -175,7 +175,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowCAVoteLeavesOnlyWhenItIsDurableAndHoldsAcrossARestart() {
+    void aVoteIsSentOnlyWhenDurableAndSurvivesARestart() {
         three.holdWrites("n1");
         step(three, "n1", "n2", new VoteRequest(5, 0, 0, false));
         assertThat(three.mail).isEmpty();
@@ -192,7 +192,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowCACandidateCountsItsOwnVoteOnlyWhenItIsDurable() {
+    void aCandidateCountsItsOwnVoteOnlyWhenTheVoteIsDurable() {
         ScriptedCluster one = new ScriptedCluster(1);
         one.holdWrites("n1");
         one.campaign("n1");
@@ -202,7 +202,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowCATermInTheLogBindsEvenIfTheHardStateIsOlder() {
+    void aNewerTermInTheLogOverridesTheHardState() {
         ScriptedCluster c = planted(2, entry(1, 1), entry(2, 6));
         assertThat(c.core("n1").term()).isEqualTo(6);
         step(c, "n1", "n2", new VoteRequest(6, 9, 6, false));
@@ -210,7 +210,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowD1NothingIsAcknowledgedOrCountedBeforeItIsDurable() {
+    void anEntryCountsTowardACommitOnlyWhenDurable() {
         three.elect("n1");
         three.holdWrites("n1");
         three.holdWrites("n2");
@@ -220,39 +220,39 @@ class RaftHazardsTest {
         assertThat(three.core("n1").commitIndex()).isEqualTo(1);
         three.releaseWrites("n2");
         three.settle();
-        assertThat(three.core("n1").commitIndex()).isEqualTo(1); // on n2's disk alone
+        assertThat(three.core("n1").commitIndex()).isEqualTo(1); // The entry is durable only on n2.
         three.releaseWrites("n3");
         three.settle();
-        assertThat(three.core("n1").commitIndex()).isEqualTo(2); // on a majority, though not on the leader's
+        assertThat(three.core("n1").commitIndex()).isEqualTo(2); // The entry is durable on both followers.
     }
 
     @Test
-    void rowD2AnAppendNeverUsesAnIndexAndTermAgain() {
+    void aRestartedLeaderNeverReusesAnIndexAndTerm() {
         three.elect("n1");
         three.holdWrites("n1");
         assertThat(three.propose("n1", "lost")).isEqualTo(new Proposal.Accepted(2, 1));
-        three.crash("n1"); // the append got neither to its disk nor to anybody
+        three.crash("n1"); // The entry reached neither the leader's disk nor a follower.
         three.mail.clear();
         three.start("n1");
         three.elect("n1");
-        assertThat(three.propose("n1", "again")).isEqualTo(new Proposal.Accepted(3, 2)); // after the no-op 2:2
+        assertThat(three.propose("n1", "again")).isEqualTo(new Proposal.Accepted(3, 2)); // Index 2 is the no-op.
     }
 
     @Test
-    void rowD2ALeaderThatStepsDownAppendsNothingMoreInThatTerm() {
+    void aLeaderThatStepsDownAppendsNothingMoreInThatTerm() {
         three.elect("n1");
         three.isolate("n1");
         three.pass(1_010);
         assertThat(three.core("n1").role()).isEqualTo(Role.FOLLOWER);
         assertThat(three.core("n1").term()).isEqualTo(1);
-        // Late answers and votes of the term do not make it lead again.
+        // Late acknowledgements and votes of term 1 must not restore the leadership.
         step(three, "n1", "n2", ack(1, 1, 0));
         step(three, "n1", "n2", new VoteResponse(1, true));
         assertThat(three.propose("n1", "x")).isEqualTo(new Proposal.NotLeader(null));
     }
 
     @Test
-    void rowE1AcksNameWhatIsVerifiedNotTheLastIndex() {
+    void acksReportTheVerifiedIndexInsteadOfTheLastIndex() {
         ScriptedCluster c = planted(1, entry(1, 1), entry(2, 1), entry(3, 1), entry(4, 1));
         step(c, "n1", "n2", append(3, 1, 1, 0, entry(2, 1)));
         AppendResponse last = null;
@@ -262,7 +262,7 @@ class RaftHazardsTest {
         }
         assertThat(last).isNotNull();
         assertThat(last.matchIndex()).isEqualTo(2);
-        // What one leader verified is not carried over to the next one.
+        // Entries that were verified against one leader do not count as verified for the next leader.
         step(c, "n1", "n3", append(4, 1, 1, 0));
         for (ScriptedCluster.Mail m : c.take("n1", "n3")) {
             assertThat(((AppendResponse) m.message()).matchIndex()).isLessThanOrEqualTo(1);
@@ -270,14 +270,14 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowE2EveryEntryOfABatchIsChecked() {
+    void everyEntryOfABatchIsCheckedForConflicts() {
         ScriptedCluster c = planted(1, entry(1, 1), entry(2, 1), entry(3, 1));
         step(c, "n1", "n2", append(3, 0, 0, 0, entry(1, 1), entry(2, 2), entry(3, 2), entry(4, 3)));
         assertThat(c.durableLog("n1")).containsExactly(entry(1, 1), entry(2, 2), entry(3, 2), entry(4, 3));
     }
 
     @Test
-    void rowE2AnOverlappingBatchIsStoredBeforeItIsAcknowledged() {
+    void anOverlappingBatchIsStoredBeforeItIsAcknowledged() {
         ScriptedCluster c = planted(1, entry(1, 1), entry(2, 1));
         step(c, "n1", "n2", append(1, 0, 0, 0, entry(1, 1), entry(2, 1), entry(3, 1)));
         assertThat(c.durableLog("n1")).hasSize(3);
@@ -285,7 +285,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowE3ARejectionDeletesNothing() {
+    void aRejectedAppendDeletesNoEntries() {
         ScriptedCluster c = planted(1, entry(1, 1), entry(2, 1), entry(3, 1));
         step(c, "n1", "n2", append(4, 3, 3, 0, entry(4, 4)));
         assertThat(((AppendResponse) onlyAnswer(c, "n1", "n2")).matched()).isFalse();
@@ -293,7 +293,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowE3ALateShorterBatchDeletesNothing() {
+    void aLateShorterBatchDeletesNoEntries() {
         step(three, "n1", "n2", append(1, 0, 0, 0, entry(1, 1), entry(2, 1), entry(3, 1)));
         step(three, "n1", "n2", append(1, 0, 0, 0, entry(1, 1)));
         step(three, "n1", "n2", append(1, 0, 0, 0));
@@ -301,20 +301,20 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowE3NothingCommittedIsEverDeleted() {
+    void committedEntriesAreNeverDeleted() {
         step(three, "n1", "n2", append(1, 0, 0, 2, entry(1, 1), entry(2, 1)));
         assertThat(three.core("n1").commitIndex()).isEqualTo(2);
         RaftCore core = three.core("n1");
         assertThatThrownBy(() -> core.step("n3", append(2, 1, 1, 0, entry(2, 2))))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("committed index 2");
-        // And from then on it does nothing any more.
+        // The core rejects every call after this failure.
         assertThatThrownBy(() -> core.tick(three.nowNanos + 1, 0)).isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(core::takeEffects).isInstanceOf(IllegalStateException.class);
     }
 
     @Test
-    void rowFAFollowerCommitsOnlyWhatIsVerified() {
+    void aFollowerCommitsOnlyVerifiedEntries() {
         ScriptedCluster c = planted(1, entry(1, 1), entry(2, 1), entry(3, 1));
         step(c, "n1", "n2", append(3, 0, 0, 3));
         assertThat(c.core("n1").commitIndex()).isZero();
@@ -325,16 +325,16 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowG1ALateVoteOfAnEarlierElectionDoesNotCount() {
+    void aLateVoteFromAnEarlierElectionDoesNotCount() {
         three.campaign("n1");
         three.deliver("n1", "n2");
         three.deliver("n2", "n1");
         assertThat(three.core("n1").role()).isEqualTo(Role.CANDIDATE);
         assertThat(three.core("n1").term()).isEqualTo(1);
         three.mail.clear();
-        step(three, "n1", "n3", new VoteResponse(3, false)); // somebody is at term 3
+        step(three, "n1", "n3", new VoteResponse(3, false)); // n3 is already in term 3.
         three.campaign("n1");
-        step(three, "n1", "n2", new RaftMessage.PreVoteResponse(0, 2, true)); // about an earlier term
+        step(three, "n1", "n2", new RaftMessage.PreVoteResponse(0, 2, true)); // A pre-vote for an earlier term.
         assertThat(three.core("n1").role()).isEqualTo(Role.PRE_CANDIDATE);
         step(three, "n1", "n2", new RaftMessage.PreVoteResponse(3, 4, true));
         assertThat(three.core("n1").term()).isEqualTo(4);
@@ -346,7 +346,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowG1VotesAreCountedByVoter() {
+    void eachVoterCountsOnce() {
         ScriptedCluster five = new ScriptedCluster(5);
         five.campaign("n1");
         step(five, "n1", "n2", new RaftMessage.PreVoteResponse(0, 1, true));
@@ -363,18 +363,18 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowG2AVoterRefusesACandidateThatLacksWhatItHas() {
+    void aVoterRejectsACandidateWithAnOutdatedLog() {
         ScriptedCluster c = planted(2, entry(1, 1), entry(2, 2));
-        step(c, "n1", "n2", new VoteRequest(3, 5, 1, false)); // longer, but of an older term
+        step(c, "n1", "n2", new VoteRequest(3, 5, 1, false)); // A longer log, but with an older last term.
         assertThat(onlyAnswer(c, "n1", "n2")).isEqualTo(new VoteResponse(3, false));
-        step(c, "n1", "n3", new VoteRequest(3, 1, 2, false)); // the same term, but shorter
+        step(c, "n1", "n3", new VoteRequest(3, 1, 2, false)); // The same last term, but a shorter log.
         assertThat(onlyAnswer(c, "n1", "n3")).isEqualTo(new VoteResponse(3, false));
         step(c, "n1", "n2", new VoteRequest(4, 2, 2, false));
         assertThat(onlyAnswer(c, "n1", "n2")).isEqualTo(new VoteResponse(4, true));
     }
 
     @Test
-    void rowG3NothingIsAcknowledgedToALeaderOfThePastAfterAVote() {
+    void aVoterRejectsAppendsFromThePreviousLeader() {
         step(three, "n1", "n2", append(1, 0, 0, 0, entry(1, 1)));
         three.mail.clear();
         step(three, "n1", "n2", append(1, 1, 1, 0, entry(2, 1)));
@@ -389,7 +389,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowH1ALateOrDuplicateSnapshotTakesNothingBack() {
+    void aLateOrDuplicateSnapshotDoesNotRollTheStateBack() {
         three.elect("n1");
         three.propose("n1", "a", "b", "c");
         three.settle();
@@ -399,11 +399,11 @@ class RaftHazardsTest {
         core.applied(4);
         assertThat(core.acceptsSnapshot(4)).isFalse();
         assertThat(core.acceptsSnapshot(3)).isFalse();
-        core.snapshotFailed(); // what a host says of one that came too late
+        core.snapshotFailed(); // The host reports an outdated snapshot as failed.
         assertThat(core.commitIndex()).isEqualTo(4);
         assertThat(core.lastIndex()).isEqualTo(4);
         Configuration members = core.configuration();
-        // A host that installs it all the same is stopped, and with it the replica.
+        // If the host installs the outdated snapshot anyway, the core throws an exception and the replica stops.
         assertThatThrownBy(() -> core.snapshotInstalled(3, 1, members))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("over a state at 4");
@@ -411,7 +411,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowH2ASnapshotThatFailsLeavesEverythingAsItWas() {
+    void aFailedSnapshotLeavesTheFollowerUnchanged() {
         three.elect("n1");
         three.isolate("n3");
         three.propose("n1", "a", "b", "c");
@@ -430,13 +430,13 @@ class RaftHazardsTest {
         three.read("n3", 8);
         three.settle();
         assertThat(three.readsReady).containsExactly(new Effects.ReadReady(8, 4, 200));
-        assertThat(three.core("n3").commitIndex()).isEqualTo(1); // to be served when it has applied that much
+        assertThat(three.core("n3").commitIndex()).isEqualTo(1); // The read must wait until n3 has applied index 4.
         three.pass(100);
         assertThat(three.fetches).hasSize(2);
     }
 
     @Test
-    void rowI1AConfigurationIsInEffectWhenItIsAppendedAndUndoneWhenItIsTruncated() {
+    void aConfigurationTakesEffectOnAppendAndIsUndoneByTruncation() {
         three.elect("n1");
         three.isolate("n1");
         assertThat(three.change("n1", new MemberChange.Remove("n3"))).isInstanceOf(Proposal.Accepted.class);
@@ -455,7 +455,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowI1ThereIsOneChangeAtATime() {
+    void onlyOneMembershipChangeIsInProgressAtATime() {
         three.elect("n1");
         three.isolate("n1");
         three.change("n1", new MemberChange.AddLearner("n4"));
@@ -465,7 +465,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowI1ThereIsNoChangeBeforeAnEntryOfTheOwnTermIsCommitted() {
+    void aLeaderChangesMembershipOnlyAfterCommittingInItsTerm() {
         three.campaign("n1");
         three.deliver("n1", "n2");
         three.deliver("n2", "n1");
@@ -479,16 +479,16 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowI2TheMembersAreRestoredFromTheCheckpointAndTheWholeLog() {
+    void theMembersAreRestoredFromTheCheckpointAndTheWholeLog() {
         three.elect("n1");
-        three.addLearner("n1", "n4"); // entry 2
-        three.change("n1", new MemberChange.Promote("n4")); // entry 3
+        three.addLearner("n1", "n4"); // Entry 2.
+        three.change("n1", new MemberChange.Promote("n4")); // Entry 3.
         three.settle();
         Configuration now = three.core("n2").configuration();
         assertThat(now.voters()).containsExactly("n1", "n2", "n3", "n4");
         three.crash("n2");
         three.start("n2");
-        assertThat(three.core("n2").configuration()).isEqualTo(now); // committed or not: it is in the log
+        assertThat(three.core("n2").configuration()).isEqualTo(now); // The log has the entry, committed or not.
         three.pass(200);
         three.settle();
         three.compact("n2", 2);
@@ -506,7 +506,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowJ1ReplayStartsAfterTheSnapshotEvenIfTheLogStillHasWhatIsInIt() {
+    void replayStartsAfterTheCheckpointEvenIfTheLogWasNotTruncated() {
         RaftCore core = new RaftCore(
                 RaftConfig.of("n1"),
                 new RestoredState(
@@ -514,7 +514,7 @@ class RaftHazardsTest {
                         1,
                         5,
                         5,
-                        3, // the checkpoint; the log was not cut before the crash
+                        3, // The checkpoint's index. The log was not truncated before the crash.
                         List.of(new TermRun(1, 1)),
                         List.of(entry(4, 1), entry(5, 1)),
                         Configuration.of(List.of("n1", "n2", "n3")),
@@ -533,7 +533,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowL1WhatFollowsASnapshotIsThereAfterARestart() {
+    void entriesAppendedAfterASnapshotSurviveARestart() {
         three.elect("n1");
         three.isolate("n3");
         three.propose("n1", "a", "b", "c");
@@ -564,7 +564,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowJ2ACommitIndexBeyondTheLogIsNotBelieved() {
+    void aStoredCommitIndexIsLimitedToTheEndOfTheLog() {
         RaftCore core = new RaftCore(
                 RaftConfig.of("n1"),
                 new RestoredState(
@@ -603,12 +603,12 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowKNotAppendedAndUnknownAreToldApart() {
-        assertThat(three.propose("n2", "a")).isEqualTo(new Proposal.NotLeader(null)); // certainly not applied
+    void aRejectedProposalIsDistinguishedFromAnUnknownOutcome() {
+        assertThat(three.propose("n2", "a")).isEqualTo(new Proposal.NotLeader(null)); // Certainly not applied.
         three.elect("n1");
         assertThat(three.propose("n2", "a")).isEqualTo(new Proposal.NotLeader("n1"));
         three.isolate("n1");
-        Proposal.Accepted accepted = (Proposal.Accepted) three.propose("n1", "a"); // from here on unknown
+        Proposal.Accepted accepted = (Proposal.Accepted) three.propose("n1", "a"); // The outcome is unknown.
         three.pass(1_010);
         three.mail.clear();
         assertThat(three.propose("n1", "b")).isEqualTo(new Proposal.NotLeader(null));
@@ -617,7 +617,7 @@ class RaftHazardsTest {
         three.heal("n1");
         three.pass(100);
         three.settle();
-        // Something else was committed at its index: now it is known that it never will be.
+        // Another entry was committed at the proposal's index, so the proposal can never be committed.
         LogEntry there = three.core("n1")
                 .committedEntries(accepted.firstIndex(), 1, 1_000)
                 .get(0);
@@ -625,7 +625,7 @@ class RaftHazardsTest {
     }
 
     @Test
-    void rowX2ALaggingFollowerIsCaughtUpUnderLoadWithinABoundedWindow() {
+    void aLaggingFollowerCatchesUpUnderLoadWithinABoundedWindow() {
         RaftConfig small = new RaftConfig("n1", 1_000, 100, 10, 100_000, 3, 100_000, 1_000, 1_000_000, 5_000, null);
         ScriptedCluster c = new ScriptedCluster(3, 10, small);
         c.elect("n1");
@@ -640,7 +640,7 @@ class RaftHazardsTest {
         c.heal("n3");
         c.pass(100);
         int turns = 0;
-        // Load goes on; no time passes: catching up waits for no timer.
+        // The load continues while no time passes, which shows that catching up depends on no timer.
         while (c.core("n3").lastIndex() < c.core("n1").lastIndex()) {
             assertThat(turns++).isLessThan(600);
             c.propose("n1", "more");
@@ -652,8 +652,8 @@ class RaftHazardsTest {
                 assertThat(peer.inFlightAppends()).isLessThanOrEqualTo(3);
             }
         }
-        assertThat(turns).isGreaterThan(20); // it really was behind by many windows
-        assertThat(c.core("n1").commitIndex()).isGreaterThan(1_000L + turns - 20); // and nobody waited for it
+        assertThat(turns).isGreaterThan(20); // The follower was behind by many windows.
+        assertThat(c.core("n1").commitIndex()).isGreaterThan(1_000L + turns - 20); // Commits did not wait for n3.
     }
 
     private static void answerLogReads(ScriptedCluster c) {
