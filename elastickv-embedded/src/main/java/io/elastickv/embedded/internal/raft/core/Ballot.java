@@ -4,22 +4,24 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The votes given to a candidate, and whether they elect it.
+ * Counts the votes that a candidate has received, and decides whether the candidate is elected.
  *
- * <p>A majority is needed in any case, so that a term has one leader. That the leader has everything that was committed
- * follows in Raft from the majority's memory: one of them has acknowledged the entry, still has it, and votes for
- * nobody without it (Ongaro, 3.6.3). A voter that has lost its memory is no such witness for the terms that it may have
- * forgotten, and votes only if its operator accepts that the group goes on without what nobody has any more. So for
- * each of those terms one of two must hold:
+ * <p>A candidate always needs a majority, so that each term has at most one leader. Raft also relies on that majority
+ * to prove that the new leader has every committed entry: at least one of the voters has acknowledged the entry, still
+ * stores it, and rejects every candidate that lacks it (Ongaro, 3.6.3). This argument fails for a voter that may have
+ * lost the tail of its log (see {@link LostMemory}). Such a voter proves nothing about the terms whose entries it may
+ * have lost, and it votes only if its operator has accepted data loss. For each of the affected terms, one of two
+ * conditions must therefore hold:
  *
  * <ul>
- *   <li>a majority of the voters, among those that vote for the candidate, remembers it; or
- *   <li>so many of them have forgotten it that no majority can remember it, whoever else may come. Then what is missing
- *       is lost, and the group goes on from the candidate's log.
+ *   <li>The candidate has the votes of a majority whose logs are intact for that term.
+ *   <li>So many of the candidate's voters may have lost entries of that term that no intact majority can exist, even if
+ *       all remaining voters respond. Any missing entries are then lost, and the group continues from the candidate's
+ *       log.
  * </ul>
  *
- * <p>Terms before that of the candidate's last entry do not count: the leader that proposed this entry was elected by
- * the same rule, had everything of earlier terms, and so has whoever has its entry.
+ * <p>Terms before the term of the candidate's last entry are ignored. The leader that created that entry was elected
+ * under the same rule and had all entries of earlier terms, so every log that contains the entry has them too.
  */
 final class Ballot {
 
@@ -37,9 +39,10 @@ final class Ballot {
     }
 
     /**
-     * Counts a vote by voter: a second one of the same voter changes nothing.
+     * Records a vote. A repeated vote from the same voter is ignored.
      *
-     * @param forgottenUpToTerm 0 if the voter has forgotten nothing
+     * @param forgottenUpToTerm the highest term whose entries the voter may have lost, or 0 if the voter's log is
+     *     intact
      */
     void grant(String voter, long forgottenUpToTerm) {
         if (granted.stream().noneMatch(vote -> vote.voter.equals(voter))) {
@@ -47,40 +50,43 @@ final class Ballot {
         }
     }
 
-    /** Whether a candidate is elected whose last entry has {@code lastTerm}. */
+    /** Returns whether the votes elect a candidate whose last entry has the term {@code lastTerm}. */
     boolean elects(long lastTerm) {
         List<Vote> votes = votes();
         int others = members.voters() - members.quorum();
         return votes.size() >= members.quorum()
                 && votes.stream()
-                        .allMatch(vote -> isRemembered(vote, lastTerm, votes)
-                                || votes.size() - remembering(vote.forgottenUpToTerm, votes) > others);
+                        .allMatch(vote -> isLossIrrelevant(vote, lastTerm, votes)
+                                || votes.size() - countIntact(vote.forgottenUpToTerm, votes) > others);
     }
 
-    /** Whether every voter has voted for the candidate, or a majority that remembers everything that it may lack. */
+    /**
+     * Returns whether waiting for more votes is pointless, because either every voter has voted for the candidate or
+     * the votes prove that the candidate has all committed entries.
+     */
     boolean isComplete(long lastTerm) {
-        return votes().size() == members.voters() || remembersAll(lastTerm);
+        return votes().size() == members.voters() || provesAllCommitted(lastTerm);
     }
 
-    /** Whether the votes prove that the candidate has all that was ever committed. */
-    boolean remembersAll(long lastTerm) {
+    /** Returns whether the votes prove that the candidate has every entry that was ever committed. */
+    boolean provesAllCommitted(long lastTerm) {
         List<Vote> votes = votes();
-        return votes.stream().allMatch(vote -> isRemembered(vote, lastTerm, votes));
+        return votes.stream().allMatch(vote -> isLossIrrelevant(vote, lastTerm, votes));
     }
 
-    /** Whether it does not matter what a voter has forgotten. */
-    private boolean isRemembered(Vote vote, long lastTerm, List<Vote> votes) {
+    /** Returns whether the entries that the voter may have lost, if any, are irrelevant to this election. */
+    private boolean isLossIrrelevant(Vote vote, long lastTerm, List<Vote> votes) {
         return vote.forgottenUpToTerm == 0
                 || vote.forgottenUpToTerm < lastTerm
-                || remembering(vote.forgottenUpToTerm, votes) >= members.quorum();
+                || countIntact(vote.forgottenUpToTerm, votes) >= members.quorum();
     }
 
-    private static int remembering(long term, List<Vote> votes) {
+    private static int countIntact(long term, List<Vote> votes) {
         return (int)
                 votes.stream().filter(vote -> vote.forgottenUpToTerm < term).count();
     }
 
-    /** Those of members that vote in the configuration in effect. */
+    /** Returns the votes from members that are voters in the current configuration. */
     private List<Vote> votes() {
         return granted.stream().filter(vote -> members.isVoter(vote.voter)).toList();
     }

@@ -9,27 +9,34 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The members of a group (Ongaro, chapter 4): voters, and learners, which get the log but count in no majority (4.2.1).
- * It changes by one member at a time, so the majorities of a configuration and of the one before always have a member
- * in common (4.1). Immutable.
+ * The members of a Raft group (Ongaro, chapter 4). A member is either a voter or a learner. A learner receives the log
+ * but does not count toward any majority (4.2.1). A configuration changes by one member at a time, so the majorities of
+ * two consecutive configurations always overlap (4.1). Instances are immutable.
  *
- * <p>As bytes, in log entries and checkpoints (format 1): u8 format | i64 version | u16 count of voters | each: u16
- * length, UTF-8 | the learners likewise. All big-endian.
+ * <p>Log entries and checkpoints store a configuration in the following big-endian format:
  *
- * @param version how many changes led to it, from 0 for the group's first. The index of its entry would not do:
- *     compaction forgets it. Of two committed configurations the one with the larger version is the later one
- * @param voters the members that vote, each once
- * @param learners the members that do not, each once, none of them a voter
+ * <pre>
+ * u8   format (1)
+ * i64  version
+ * u16  number of voters, then for each voter: u16 length, UTF-8 name
+ * u16  number of learners, then for each learner: u16 length, UTF-8 name
+ * </pre>
+ *
+ * @param version the number of changes that led to this configuration, which is 0 for the group's initial
+ *     configuration. Of two committed configurations, the newer one has the larger version. The index of the log entry
+ *     cannot serve this purpose, because log compaction discards the index.
+ * @param voters the voting members, without duplicates
+ * @param learners the non-voting members, without duplicates; a learner must not also be a voter
  */
 public record Configuration(long version, List<String> voters, List<String> learners) {
 
-    /** Nobody: what a replica knows that was just made, until it hears from a leader. */
+    /** The configuration without members. A newly created replica uses it until a leader sends the actual members. */
     public static final Configuration EMPTY = new Configuration(0, List.of(), List.of());
 
     private static final byte FORMAT = 1;
     private static final int MAX_MEMBERS = 1_000;
 
-    /** Copies the lists and rejects a member that is named twice. */
+    /** Copies the lists and rejects duplicate members. */
     public Configuration {
         voters = List.copyOf(voters);
         learners = List.copyOf(learners);
@@ -40,64 +47,65 @@ public record Configuration(long version, List<String> voters, List<String> lear
                     "voters " + voters + " and learners " + learners + " name a member twice");
         }
         if (all.size() > MAX_MEMBERS) {
-            throw new IllegalArgumentException(all.size() + " members, at most " + MAX_MEMBERS + " are possible");
+            throw new IllegalArgumentException(
+                    "the configuration has " + all.size() + " members, but the limit is " + MAX_MEMBERS);
         }
         if (version < 0) {
             throw new IllegalArgumentException("version " + version + " is negative");
         }
     }
 
-    /** A group's first configuration. */
+    /** Creates the initial configuration of a group. */
     public Configuration(List<String> voters, List<String> learners) {
         this(0, voters, learners);
     }
 
-    /** These voters, no learners. */
+    /** Returns an initial configuration with the given voters and no learners. */
     public static Configuration of(List<String> voters) {
         return new Configuration(0, voters, List.of());
     }
 
-    /** Whether {@code member} votes. */
+    /** Returns whether {@code member} is a voter. */
     public boolean isVoter(String member) {
         return voters.contains(member);
     }
 
-    /** Whether {@code member} is a learner. */
+    /** Returns whether {@code member} is a learner. */
     public boolean isLearner(String member) {
         return learners.contains(member);
     }
 
-    /** Whether {@code member} is one or the other. */
+    /** Returns whether {@code member} is a voter or a learner. */
     public boolean contains(String member) {
         return isVoter(member) || isLearner(member);
     }
 
-    /** Everybody: the voters, then the learners. */
+    /** Returns all members, with the voters before the learners. */
     public List<String> members() {
         List<String> all = new ArrayList<>(voters);
         all.addAll(learners);
         return all;
     }
 
-    /** With {@code member} as a further learner. */
+    /** Returns the next version of this configuration, with {@code member} added as a learner. */
     public Configuration withLearner(String member) {
         List<String> more = new ArrayList<>(learners);
         more.add(member);
         return new Configuration(version + 1, voters, more);
     }
 
-    /** With the learner {@code member} as a voter. */
+    /** Returns the next version of this configuration, with the learner {@code member} promoted to a voter. */
     public Configuration promoted(String member) {
         List<String> fewer = new ArrayList<>(learners);
         if (!fewer.remove(member)) {
-            throw new IllegalArgumentException(member + " is none of the learners " + learners);
+            throw new IllegalArgumentException(member + " is not one of the learners " + learners);
         }
         List<String> more = new ArrayList<>(voters);
         more.add(member);
         return new Configuration(version + 1, more, fewer);
     }
 
-    /** Without {@code member}, whatever it was. */
+    /** Returns the next version of this configuration, without {@code member} as either a voter or a learner. */
     public Configuration without(String member) {
         List<String> v = new ArrayList<>(voters);
         List<String> l = new ArrayList<>(learners);
@@ -106,7 +114,7 @@ public record Configuration(long version, List<String> voters, List<String> lear
         return new Configuration(version + 1, v, l);
     }
 
-    /** As bytes. */
+    /** Encodes this configuration in the format that the class comment describes. */
     public byte[] encode() {
         return ByteWriter.encode(out -> {
             out.putByte(FORMAT).putLong(version);
@@ -116,9 +124,9 @@ public record Configuration(long version, List<String> voters, List<String> lear
     }
 
     /**
-     * From bytes.
+     * Decodes a configuration.
      *
-     * @throws MalformedMessageException if they are no configuration of a known version
+     * @throws MalformedMessageException if the bytes are not a configuration in a known format
      */
     public static Configuration decode(byte[] bytes) {
         return ByteReader.decode("configuration", bytes, in -> {

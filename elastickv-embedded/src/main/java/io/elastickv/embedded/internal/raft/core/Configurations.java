@@ -4,8 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The configurations that the log knows: the one before its first entry, and those of its entries, committed or not. It
- * follows every change of the log, so a configuration goes when its entry is truncated.
+ * Tracks the configurations in the log. These are the base configuration, which precedes the first entry, and all
+ * configuration entries, whether committed or not. This class mirrors every change to the log, so truncating an entry
+ * also removes its configuration.
  */
 final class Configurations {
 
@@ -15,27 +16,27 @@ final class Configurations {
     private final ArrayList<At> inLog = new ArrayList<>();
 
     /**
-     * Restores what was there before a restart.
+     * Restores the configurations after a restart.
      *
-     * @param base as of the entry before the log's first one
-     * @param entries those in the log
+     * @param base the configuration as of the entry that precedes the log's first entry
+     * @param entries the configuration entries in the log
      */
     Configurations(Configuration base, List<LogEntry> entries) {
         this.base = base;
         entries.forEach(entry -> append(entry.index(), Configuration.decode(entry.payload())));
     }
 
-    /** The newest one. */
+    /** Returns the newest configuration. */
     Configuration latest() {
         return inLog.isEmpty() ? base : inLog.get(inLog.size() - 1).configuration;
     }
 
-    /** Index of the newest one's entry, 0 if that is not in the log. */
+    /** Returns the index of the newest configuration entry, or 0 if the log contains no configuration entry. */
     long latestIndex() {
         return inLog.isEmpty() ? 0 : inLog.get(inLog.size() - 1).index;
     }
 
-    /** The one that the entries up to {@code index} leave. */
+    /** Returns the configuration that results from the entries up to and including {@code index}. */
     Configuration at(long index) {
         Configuration found = base;
         for (At at : inLog) {
@@ -47,7 +48,10 @@ final class Configurations {
         return found;
     }
 
-    /** Whether {@code member} votes in any of those that may be the last one committed, as far as is known. */
+    /**
+     * Returns whether {@code member} is a voter in any configuration that could be the latest committed one. The
+     * candidates are the configuration at {@code commitIndex} and all later configurations.
+     */
     boolean mayBeVoter(String member, long commitIndex) {
         if (at(commitIndex).isVoter(member)) {
             return true;
@@ -68,16 +72,16 @@ final class Configurations {
         inLog.removeIf(at -> at.index >= index);
     }
 
-    /** The log starts after {@code index} from now on. */
+    /** Records that the log was compacted up to and including {@code index}. */
     void compact(long index) {
         base = at(index);
         inLog.removeIf(at -> at.index <= index);
     }
 
-    /** A snapshot at {@code index} has replaced the log up to there, or all of it. */
+    /** Records that a snapshot has replaced the log up to {@code index}, or the whole log if no suffix is kept. */
     void install(long index, Configuration configuration, boolean suffixKept) {
-        // Whoever made a snapshot without knowing the members had seen no change of them from the beginning; so what
-        // this member knows of the beginning is still true.
+        // A snapshot has an empty configuration only if its creator had seen no membership change since the group
+        // began. In that case this member's base configuration is still correct.
         Configuration known = configuration.equals(Configuration.EMPTY) ? base : configuration;
         inLog.removeIf(at -> !suffixKept || at.index <= index);
         base = known;

@@ -3,7 +3,10 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** The state shared by the parts of a core. Each field has one part that changes it, but for {@link #workPending}. */
+/**
+ * The state that the components of a {@link RaftCore} share. Each field is modified by only one component, except for
+ * {@link #workPending}.
+ */
 final class CoreState {
 
     final RaftConfig config;
@@ -14,29 +17,32 @@ final class CoreState {
     final RaftLog log;
     final Replication replication;
     final ReadRounds reads;
-    /** What this member has from its followers as leader... */
+    /** The leader lease that this member holds while it is the leader. */
     final LeaderLease lease;
-    /** ...and what it has promised to a leader. */
+    /** The promise that this member, as a follower, has given to support another member's leader lease. */
     final LeasePromise promise;
 
     long nowNanos;
-    /** The clock as it was read after the last event; only while effects are taken, and {@link #clockRead} is true. */
+    /**
+     * A clock reading that was taken after the last event. The value is valid only while {@link #clockRead} is true,
+     * which is the case while the effects are being taken.
+     */
     long readNanos;
 
     boolean clockRead;
     long wallMillis;
     boolean broken;
 
-    /** What is being collected for the next {@link RaftCore#takeEffects()}. */
+    /** The effects that have been collected for the next call to {@link RaftCore#takeEffects()}. */
     Effects out = new Effects();
-    /** Messages may have to be built for it. */
+    /** Whether the next call to {@link RaftCore#takeEffects()} may have to build messages. */
     boolean workPending;
 
     long commitIndex;
     long appliedIndex;
-    /** Our term up to which the hard state is on disk. */
+    /** The highest term whose hard state is durable. */
     long durableTerm;
-    /** What this member may have forgotten; {@link LostMemory} sees to that. */
+    /** Describes the acknowledged entries that this member may have lost. {@link LostMemory} recovers them. */
     MemoryLoss loss;
 
     CoreState(
@@ -68,8 +74,8 @@ final class CoreState {
     }
 
     /**
-     * Whether this member may have promised something that it has forgotten: it has been in a term, and was not always
-     * alone.
+     * Returns whether this member may have promised a leader lease before it restarted. That is possible if leader
+     * leases are enabled, the member has been in some term, and it has not always been the group's only member.
      */
     boolean mayHavePromised() {
         Configuration latest = configurations.latest();
@@ -77,7 +83,7 @@ final class CoreState {
         return config.leases().areUsed() && durableTerm > 0 && !alwaysAlone;
     }
 
-    /** Puts an entry at the end of the log; a configuration is in effect at once. */
+    /** Appends an entry to the log. A configuration entry takes effect immediately. */
     void append(LogEntry entry) {
         log.append(entry);
         out.append(entry);
@@ -87,7 +93,7 @@ final class CoreState {
         }
     }
 
-    /** Takes the end of the log away, and the configurations that only stood there. */
+    /** Removes the entries from {@code index} onward, and reverts any configuration changes among them. */
     void truncateFrom(long index) {
         log.truncateFrom(index);
         if (configurations.latestIndex() >= index) {
@@ -116,14 +122,17 @@ final class CoreState {
         }
     }
 
-    /** Gives up the log up to {@code index}. */
+    /** Discards the log up to and including {@code index}. */
     void compact(long index) {
         log.compact(index);
         configurations.compact(index);
         out.dropAppendsUpTo(index);
     }
 
-    /** A snapshot at {@code index} has replaced the state, and the log with it unless the suffix is kept. */
+    /**
+     * Records that a snapshot at {@code index} has replaced the state machine. The whole log is discarded unless
+     * {@code suffixKept} is true, in which case the entries after {@code index} remain.
+     */
     void installSnapshot(long index, long term, Configuration configuration, boolean suffixKept) {
         if (suffixKept) {
             log.compact(index);
@@ -144,13 +153,13 @@ final class CoreState {
         return appliedIndex < log.firstIndex() - 1;
     }
 
-    /** This member has everything again that it acknowledged and that counts. */
-    void remember() {
+    /** Records that this member has recovered all relevant entries that it acknowledged before its log loss. */
+    void markRecovered() {
         loss = new MemoryLoss(0, loss.accepted());
     }
 
-    /** Whether this member knows of nothing that has happened in its group since that was split off. */
-    boolean isAtBirth() {
+    /** Returns whether the group is still in the state in which a split created it, as far as this member knows. */
+    boolean isFreshlySplit() {
         return election.role() == Role.FOLLOWER
                 && election.leader() == null
                 && election.term() == log.lastTerm()
@@ -159,14 +168,18 @@ final class CoreState {
 
     void checkUsable() {
         if (broken) {
-            throw new IllegalStateException("the replica was stopped by an earlier breach of an invariant");
+            throw new IllegalStateException("the replica has stopped because a Raft invariant was violated earlier");
         }
     }
 
     /**
-     * The leader does not have what this member takes for committed. Either the group went on without it, after a loss
-     * of memory that was accepted: then this member may follow if it has lost its memory, too, or if its operator
-     * accepts that. Or something is badly wrong, and nothing must be thrown away.
+     * Stops the core because the leader lacks entries that this member considers committed, and returns the exception
+     * to throw.
+     *
+     * <p>One possible cause is that the group continued without those entries after an operator accepted data loss.
+     * This member may then adopt the leader's history, but only if it has had a log loss itself or its own operator
+     * accepts data loss. In that case the result is a {@link HistoryReplacedException}. Otherwise the cause may be a
+     * serious fault, so no data may be discarded.
      */
     IllegalStateException contradicted(String what) {
         if (loss.isLost() || loss.accepted()) {
@@ -176,8 +189,8 @@ final class CoreState {
                     Math.max(loss.upToTerm(), log.lastTerm()));
         }
         return broken(
-                what + ". If the others went on without it after they had lost their memory, which was accepted, then"
-                        + " accept that for this member, too, and it takes over what they have");
+                what + ". If data loss was accepted on the other members and they continued without these entries,"
+                        + " accept data loss on this member too. This member will then replace its data with theirs");
     }
 
     IllegalStateException broken(String what) {

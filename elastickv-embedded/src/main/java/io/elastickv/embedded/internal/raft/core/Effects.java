@@ -6,64 +6,67 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the host has to do after the events it fed to a {@link RaftCore}, in this order of meaning: write
- * {@link #persist()} and then {@link #appends()} to the log, send {@link #messages()}, apply what is committed, answer
- * reads.
+ * The actions that the host must perform as a result of the events that it passed to a {@link RaftCore}. In logical
+ * order, the host writes {@link #persist()} and then {@link #appends()} to the log, sends {@link #messages()}, applies
+ * the committed entries, and answers reads.
  *
- * <p>The object and its lists belong to the core and are used again: they are valid until the second call of
- * {@link RaftCore#takeEffects()} from the one that returned them, so that events may be fed to the core while its
- * effects are being carried out. The messages themselves never change and may be kept.
+ * <p>The core owns this object and its lists, and reuses them. They stay valid during the next call to
+ * {@link RaftCore#takeEffects()} and become invalid with the call after that. The host may therefore pass events to the
+ * core while it is executing these effects. The messages themselves are immutable and may be retained.
  */
 public final class Effects {
 
     /**
-     * A message to send.
+     * A message that the host must send.
      *
-     * @param to the receiving member's name
-     * @param message what to send
-     * @param afterDurable it may leave only when the persists and appends of these and of all earlier effects are
-     *     durable; if that write fails it must never leave. Other messages leave at once, in parallel with the disk
-     *     (Ongaro, 10.2.1).
+     * @param to the name of the receiving member
+     * @param message the message
+     * @param afterDurable whether the message must wait until the hard state and entries of these and all earlier
+     *     effects are durable. If that write fails, the message must never be sent. Other messages are sent
+     *     immediately, in parallel with the disk write (Ongaro, 10.2.1).
      * @param bulk whether the message must use the bulk connection, behind earlier bulk messages to the same peer
      */
     public record Outbound(String to, RaftMessage message, boolean afterDurable, boolean bulk) {}
 
     /**
-     * A read may be served from a state machine that has applied at least {@code index}.
+     * Reports that a read may be served once the state machine has applied the log up to {@code index}.
      *
-     * @param context that of {@link RaftCore#read}
-     * @param index the read point
-     * @param leaderWallMillis the leader's wall clock when it took the read point, milliseconds since 1970
+     * @param context the value that was passed to {@link RaftCore#read}
+     * @param index the read index
+     * @param leaderWallMillis the leader's wall-clock time when it chose the read index, in milliseconds since the
+     *     epoch
      */
     public record ReadReady(long context, long index, long leaderWallMillis) {}
 
     /**
-     * A read got no read point.
+     * Reports that a read could not obtain a read index.
      *
-     * @param context that of {@link RaftCore#read}
-     * @param reason why
-     * @param leaderHint the member believed to lead now, or null
+     * @param context the value that was passed to {@link RaftCore#read}
+     * @param reason the cause of the failure
+     * @param leaderHint the presumed leader, or null if no leader is known
      */
     public record ReadFailed(
             long context, ReadFailure reason, @Nullable String leaderHint) {}
 
     /**
-     * Entries for a lagging follower that are no longer in memory. To be read from the log, without blocking the
-     * caller, and answered with {@link RaftCore#logRead}: always, with an empty list if it could not be read.
+     * Asks the host to read entries that a lagging follower needs and that have been evicted from memory. The host must
+     * read them from the log without blocking, and must always respond by calling {@link RaftCore#logRead}. If the read
+     * fails, the host passes an empty list.
      *
-     * @param peer the follower they are for
-     * @param fromIndex index of the first entry wanted
-     * @param maxEntries entries wanted, at most
-     * @param maxBytes bytes of payload wanted, at most; the first entry is always wanted
+     * @param peer the follower that needs the entries
+     * @param fromIndex the index of the first entry to read
+     * @param maxEntries the maximum number of entries
+     * @param maxBytes the maximum total payload size; the first entry is needed even if it is larger
      */
     public record LogRead(String peer, long fromIndex, int maxEntries, int maxBytes) {}
 
     /**
-     * The log that the leader has does not reach back to what this member needs. To be answered with
-     * {@link RaftCore#snapshotInstalled} or {@link RaftCore#snapshotFailed}; another request ends the one before.
+     * Asks the host to fetch a snapshot, because the leader's log cannot bring this member up to date. The host
+     * responds by calling {@link RaftCore#snapshotInstalled} or {@link RaftCore#snapshotFailed}. A new request
+     * supersedes the previous request.
      *
-     * @param from the leader, whose host has to offer a snapshot
-     * @param leastIndex the snapshot must reach at least so far
+     * @param from the leader, whose host provides the snapshot
+     * @param leastIndex the minimum index that the snapshot must include
      */
     public record FetchSnapshot(String from, long leastIndex) {}
 
@@ -87,70 +90,75 @@ public final class Effects {
 
     Effects() {}
 
-    /** Term and vote to make durable, or null if they did not change. To be written before {@link #appends()}. */
+    /**
+     * Returns the term and vote to make durable, or null if they have not changed. They must be written before
+     * {@link #appends()}.
+     */
     public @Nullable HardState persist() {
         return persist;
     }
 
     /**
-     * Entries to append to the log, without gaps. If the first one's index is not beyond the log's end, it replaces the
-     * entry there and everything after it.
+     * Returns consecutive entries to append to the log. If the log already has an entry at the first entry's index,
+     * that existing entry and all later ones are replaced.
      */
     public List<LogEntry> appends() {
         return appendsView;
     }
 
-    /** Messages to send, in this order per receiver. */
+    /** Returns the messages to send. Messages to the same receiver must be sent in this order. */
     public List<Outbound> messages() {
         return messagesView;
     }
 
-    /** Everything up to here is committed and may be applied. */
+    /** Returns the index up to which entries are committed and may be applied. */
     public long commitIndex() {
         return commitIndex;
     }
 
-    /** Whether there is anything in {@link #readsReady()}, {@link #readsFailed()} or {@link #logReads()}. */
+    /** Returns whether any of {@link #readsReady()}, {@link #readsFailed()} and {@link #logReads()} is non-empty. */
     public boolean concernsReads() {
         return !readsReady.isEmpty() || !readsFailed.isEmpty() || !logReads.isEmpty();
     }
 
-    /** Reads that got their read point. */
+    /** Returns the reads that have obtained a read index. */
     public List<ReadReady> readsReady() {
         return readsReadyView;
     }
 
-    /** Reads that will get none. */
+    /** Returns the reads that have failed. */
     public List<ReadFailed> readsFailed() {
         return readsFailedView;
     }
 
-    /** Entries to fetch from the log. */
+    /** Returns the requests to read entries from the log. */
     public List<LogRead> logReads() {
         return logReadsView;
     }
 
-    /** A snapshot to fetch from the leader and to install, or null; emitted once per need. */
+    /**
+     * Returns the request to fetch and install a snapshot, or null. Each request appears in only one set of effects.
+     */
     public @Nullable FetchSnapshot fetchSnapshot() {
         return fetchSnapshot;
     }
 
-    /** Whether role, term or leader differ from those of the previous effects. */
+    /** Returns whether the role, the term or the leader has changed since the previous effects. */
     public boolean roleChanged() {
         return roleChanged;
     }
 
-    /** The member's role when the effects were taken. */
+    /** Returns the member's role at the time when the effects were taken. */
     public Role role() {
         return role;
     }
 
-    /** Its term. */
+    /** Returns the member's term at the time when the effects were taken. */
     public long term() {
         return term;
     }
 
-    /** The leader it knows of, itself perhaps, or null. */
+    /** Returns the known leader, which may be this member, or null if no leader is known. */
     public @Nullable String leader() {
         return leader;
     }
@@ -168,7 +176,7 @@ public final class Effects {
         persist = state;
     }
 
-    /** Adds an entry; what was collected at its index and beyond was never written and is dropped. */
+    /** Adds an entry. Collected entries at the same or a later index have not been written yet and are dropped. */
     void append(LogEntry entry) {
         while (!appends.isEmpty() && appends.get(appends.size() - 1).index() >= entry.index()) {
             appends.remove(appends.size() - 1);
@@ -204,7 +212,7 @@ public final class Effects {
         fetchSnapshot = new FetchSnapshot(from, leastIndex);
     }
 
-    /** Forgets entries that were not written yet, up to {@code index}: a snapshot has replaced them. */
+    /** Drops the unwritten entries up to {@code index}, because a snapshot or checkpoint covers them. */
     void dropAppendsUpTo(long index) {
         appends.removeIf(entry -> entry.index() <= index);
     }

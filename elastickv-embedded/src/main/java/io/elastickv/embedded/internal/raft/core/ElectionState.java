@@ -4,7 +4,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Term, vote, role and the election timer (Ongaro, 3.4, 6.2, 9.6), with the ballot of the election that is under way.
+ * Holds a member's term, vote, role and election timer (Ongaro, 3.4, 6.2 and 9.6), and the ballot of the election in
+ * progress.
  */
 final class ElectionState {
 
@@ -57,10 +58,10 @@ final class ElectionState {
         return new HardState(term, votedFor);
     }
 
-    /** The only way a term changes: up, and with it the vote is free again. */
+    /** Advances to a higher term and clears the vote and the known leader. No other method changes the term. */
     void enterTerm(long newTerm) {
         if (newTerm <= term) {
-            throw new IllegalStateException("term " + newTerm + " after term " + term);
+            throw new IllegalStateException("new term " + newTerm + " is not higher than the current term " + term);
         }
         term = newTerm;
         votedFor = null;
@@ -70,7 +71,7 @@ final class ElectionState {
     void vote(String candidate) {
         if (votedFor != null && !votedFor.equals(candidate)) {
             throw new IllegalStateException(
-                    "second vote in term " + term + ": for " + candidate + " after " + votedFor);
+                    "cannot vote for " + candidate + " in term " + term + " after voting for " + votedFor);
         }
         votedFor = candidate;
     }
@@ -81,26 +82,26 @@ final class ElectionState {
         ballot.clear();
     }
 
-    /** The votes of the election, or of the question for one, that is under way. */
+    /** Returns the votes of the election or pre-vote in progress. */
     Ballot ballot() {
         return ballot;
     }
 
     void restartTimer(long nowNanos) {
         if (timeoutNanos < config.electionTimeoutNanos()) {
-            restartTimerAnew(nowNanos); // it was in a hurry; it no longer is
+            restartWithNewTimeout(nowNanos); // Replace the shortened timeout with a regular one.
         } else {
             timerStartNanos = nowNanos;
         }
     }
 
-    void restartTimerAnew(long nowNanos) {
+    void restartWithNewTimeout(long nowNanos) {
         timerStartNanos = nowNanos;
         timeoutNanos = config.electionTimeoutNanos() + random.nextLong(config.electionTimeoutNanos());
     }
 
-    /** Lets the timer expire within {@code nanos} from now, at a random moment. */
-    void hurry(long nowNanos, long nanos) {
+    /** Shortens the election timer so that it expires at a random time within the next {@code nanos}. */
+    void shortenTimer(long nowNanos, long nanos) {
         long remaining = random.nextLong(Math.max(1, nanos));
         if (remaining < timerEndNanos() - nowNanos) {
             timerStartNanos = nowNanos;
@@ -108,7 +109,7 @@ final class ElectionState {
         }
     }
 
-    /** Lets the timer expire at a random moment within {@code nanos} after {@code restNanos} from now. */
+    /** Sets the election timer to expire after {@code restNanos} plus a random delay of less than {@code nanos}. */
     void expireAfter(long restNanos, long nowNanos, long nanos) {
         timerStartNanos = nowNanos;
         timeoutNanos = restNanos + random.nextLong(Math.max(1, nanos));
@@ -127,22 +128,28 @@ final class ElectionState {
         restartTimer(nowNanos);
     }
 
-    /** Whether a leader other than us was heard of within the minimum election timeout (Ongaro, 4.2.3). */
+    /**
+     * Returns whether this member is a follower that has received a message from its leader within the minimum election
+     * timeout (Ongaro, 4.2.3).
+     */
     boolean leaderHeardRecently(long nowNanos) {
         return role == Role.FOLLOWER && leader != null && nowNanos - leaderContactNanos < config.electionTimeoutNanos();
     }
 
-    void forgivePause(long nanos, long nowNanos) {
+    void compensateForPause(long nanos, long nowNanos) {
         timerStartNanos = earlier(timerStartNanos + nanos, nowNanos);
         leaderContactNanos = earlier(leaderContactNanos + nanos, nowNanos);
     }
 
-    /** The earlier of two readings of a clock that may wrap around. */
+    /** Returns the earlier of two readings of a clock that may wrap around. */
     static long earlier(long aNanos, long bNanos) {
         return aNanos - bNanos < 0 ? aNanos : bNanos;
     }
 
-    /** Only the very first timeout knows about the preferred leader; safety never does. */
+    /**
+     * Returns the first election timeout after a start, which is shortest on the preferred leader. Later timeouts
+     * ignore the preferred leader, and safety never depends on it.
+     */
     private long firstTimeout() {
         long timeout = config.electionTimeoutNanos();
         String preferred = config.preferredLeader();

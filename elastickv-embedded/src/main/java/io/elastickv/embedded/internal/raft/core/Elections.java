@@ -7,24 +7,28 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.VoteResponse;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Who leads: campaigns, votes, and the changes of role (Ongaro, 3.4 and 9.6). */
+/** Implements leader election: campaigns, voting and role changes (Ongaro, 3.4 and 9.6). */
 final class Elections {
 
-    /** Timeouts without a leader after which a learner with a longer log than the voters' may be what they lack. */
-    private static final int LEARNERS_PATIENCE = 4;
+    /**
+     * The number of election timeouts without a leader after which a learner campaigns too, because the learner may
+     * have entries that the voters lack. See {@link #isLastResort}.
+     */
+    private static final int LEARNER_CAMPAIGN_TIMEOUTS = 4;
 
     /**
-     * Timeouts without a leader for which a member waits for the votes of all before it lets the group go on without
-     * what a majority has forgotten: whoever still comes may have more of it.
+     * The number of election timeouts without a leader for which a candidate waits for all votes if a majority may have
+     * lost entries. A voter that has not responded yet may have more of those entries. After this time the group
+     * continues without that voter.
      */
-    static final int PATIENCE_FOR_THE_MOST_COMPLETE = 6;
+    static final int WAIT_FOR_ALL_VOTES_TIMEOUTS = 6;
 
     private final CoreState s;
     private final Follower follower;
     private final Leader leader;
     private final SnapshotNeed snapshotNeed;
     private final LostMemory lostMemory;
-    /** Timeouts since a leader was heard of. */
+    /** The number of election timeouts that have expired since this member last knew a leader. */
     private int quietTimeouts;
 
     Elections(CoreState state, Follower follower, Leader leader, SnapshotNeed snapshotNeed, LostMemory lostMemory) {
@@ -53,7 +57,7 @@ final class Elections {
         }
         s.election.become(Role.FOLLOWER, newLeader);
         if (before != Role.FOLLOWER || (otherLeader && newLeader != null)) {
-            s.election.restartTimerAnew(s.nowNanos);
+            s.election.restartWithNewTimeout(s.nowNanos);
         }
     }
 
@@ -64,17 +68,17 @@ final class Elections {
     }
 
     /**
-     * Whether this member may be elected: it votes, it has the state that its log goes on from, and it has what it once
-     * acknowledged.
+     * Returns whether this member may be elected. The member must be a voter (with the two exceptions below), must have
+     * the state that precedes its log, and must be allowed to vote despite any log loss.
      */
     private boolean mayCampaign() {
         return (s.members.selfVotes() || isBeingRemoved() || isLastResort()) && !s.stateLost() && mayVote();
     }
 
     /**
-     * Ongaro, 4.2.2: whether the configuration that takes this member out may still be undecided. It may be the only
-     * one to have that entry, and then nobody else can be elected; it leads without counting itself until the entry is
-     * committed.
+     * Returns whether the configuration that removes this member may still be uncommitted (Ongaro, 4.2.2). If only this
+     * member has that entry, no other member can be elected. This member then leads until the entry is committed,
+     * without counting itself in majorities.
      */
     private boolean isBeingRemoved() {
         return s.configurations.latestIndex() > s.commitIndex
@@ -82,27 +86,31 @@ final class Elections {
     }
 
     /**
-     * A learner may have got entries from a leader that is gone for good, and that no voter has. If somebody has a
-     * configuration in which it votes, which it has not heard of, its vote may be needed there, and it cannot give it
-     * to one with a shorter log. So at last it campaigns itself: without its own vote, with those of the voters it
-     * knows, which is all that Raft asks for (Ongaro, 4.2.2); when it has led far enough to have its log committed it
-     * hands over.
+     * Returns whether this member should campaign although it is a learner.
+     *
+     * <p>A learner may have received entries that no voter has, from a leader that has since failed permanently.
+     * Another member may also have a configuration, unknown to the learner, in which the learner is a voter. That
+     * member may need the learner's vote, but the learner cannot vote for a candidate with a shorter log. To break this
+     * deadlock, the learner eventually campaigns itself. It does not count its own vote and needs a majority of the
+     * voters that it knows, which is all that Raft requires (Ongaro, 4.2.2). Once its log is committed, the learner
+     * transfers the leadership to a voter.
      */
     private boolean isLastResort() {
-        return quietTimeouts > LEARNERS_PATIENCE && s.members.self() >= 0;
+        return quietTimeouts > LEARNER_CAMPAIGN_TIMEOUTS && s.members.self() >= 0;
     }
 
     private boolean mayVote() {
-        // The only voter has nobody to recover from: what is left is all there is.
+        // A sole voter has no peer from which it could recover lost entries, so its remaining log is authoritative.
         boolean alone = s.members.voters() == 1 && s.members.selfVotes();
         return !s.loss.isLost() || alone || s.loss.accepted() || s.rules.votesWithoutMemory();
     }
 
-    /** Nothing was heard of a leader for too long. */
+    /** Handles an election timeout, which means that no leader has contacted this member for too long. */
     void timerExpired() {
         long boundNanos = s.promise.bindsForNanos(s.config.self(), s.nowNanos);
         if (boundNanos > 0) {
-            // The others are bound for about as long, and all that come at once would split the votes.
+            // A leader lease promise still forbids a campaign. The other members' promises expire at about the same
+            // time, so the members take turns to avoid a split vote.
             long interval = s.config.heartbeatIntervalNanos();
             s.election.expireAfter(boundNanos + interval / 2 + turn() * interval, s.nowNanos, interval / 4);
             return;
@@ -115,10 +123,10 @@ final class Elections {
         s.reads.failAll(ReadFailure.NO_LEADER, null, s.out);
         forgetLeader();
         s.election.become(Role.FOLLOWER, null);
-        s.election.restartTimerAnew(s.nowNanos);
+        s.election.restartWithNewTimeout(s.nowNanos);
     }
 
-    /** How many of the others are to campaign before this member. */
+    /** Returns the number of other voters that should campaign before this member. */
     private int turn() {
         int before = 0;
         for (int i = 0; i < s.members.voters() && i != s.members.self(); i++) {
@@ -135,21 +143,28 @@ final class Elections {
         }
     }
 
-    /** Whether the first term of a group that was split off is this member's to lead; then it does. */
+    /**
+     * Becomes the leader without an election if a split assigned the new group's first term to this member.
+     *
+     * @return whether this member became the leader
+     */
     boolean leadAtBirth() {
-        if (!s.isAtBirth() || !s.config.self().equals(s.election.votedFor()) || !mayCampaign()) {
+        if (!s.isFreshlySplit() || !s.config.self().equals(s.election.votedFor()) || !mayCampaign()) {
             return false;
         }
         lead(false);
         return true;
     }
 
-    /** Ongaro, 9.6: ask first, so that a member that cannot win does not disturb the others with its term. */
+    /**
+     * Starts a pre-vote, so that a member that cannot win does not disrupt the group by increasing its term (Ongaro,
+     * 9.6).
+     */
     private void startPreVote() {
         s.reads.failAll(ReadFailure.NO_LEADER, null, s.out);
         forgetLeader();
         s.election.become(Role.PRE_CANDIDATE, null);
-        s.election.restartTimerAnew(s.nowNanos);
+        s.election.restartWithNewTimeout(s.nowNanos);
         if (wouldBeElected(s.config.self(), forgottenUpToTerm())) {
             startElection(false);
             return;
@@ -157,14 +172,16 @@ final class Elections {
         broadcast(new PreVoteRequest(s.election.term() + 1, s.log.lastIndex(), s.log.lastTerm()), false);
     }
 
-    /** Ongaro, 3.4. Our own vote counts when it is durable, as everybody else's. */
+    /**
+     * Starts an election (Ongaro, 3.4). Like any other vote, the candidate's own vote counts only once it is durable.
+     */
     private void startElection(boolean leadershipTransfer) {
         s.reads.failAll(ReadFailure.NO_LEADER, null, s.out);
         forgetLeader();
         s.election.enterTerm(s.election.term() + 1);
         s.election.vote(s.config.self());
         s.election.become(Role.CANDIDATE, null);
-        s.election.restartTimerAnew(s.nowNanos);
+        s.election.restartWithNewTimeout(s.nowNanos);
         s.out.setPersist(s.election.hardState());
         broadcast(new VoteRequest(s.election.term(), s.log.lastIndex(), s.log.lastTerm(), leadershipTransfer), true);
     }
@@ -182,15 +199,15 @@ final class Elections {
         }
     }
 
-    /** Counts a promise to vote for us. */
+    /** Records a granted pre-vote, and returns whether this member should start the actual election. */
     private boolean wouldBeElected(String voter, long forgottenUpToTerm) {
         Ballot ballot = s.election.ballot();
         ballot.grant(voter, forgottenUpToTerm);
         return ballot.elects(s.log.lastTerm())
-                && (ballot.isComplete(s.log.lastTerm()) || quietTimeouts > PATIENCE_FOR_THE_MOST_COMPLETE);
+                && (ballot.isComplete(s.log.lastTerm()) || quietTimeouts > WAIT_FOR_ALL_VOTES_TIMEOUTS);
     }
 
-    /** Our vote for us in this term is durable. */
+    /** Counts this member's vote for itself, which has become durable in the current term. */
     void countOwnVote() {
         countVote(s.config.self(), forgottenUpToTerm());
     }
@@ -198,11 +215,11 @@ final class Elections {
     private void countVote(String voter, long forgottenUpToTerm) {
         s.election.ballot().grant(voter, forgottenUpToTerm);
         if (s.election.ballot().elects(s.log.lastTerm())) {
-            lead(!s.election.ballot().remembersAll(s.log.lastTerm()));
+            lead(!s.election.ballot().provesAllCommitted(s.log.lastTerm()));
         }
     }
 
-    /** What our votes say about our memory. */
+    /** Returns the value that this member's votes report as the highest term whose entries may be lost. */
     private long forgottenUpToTerm() {
         return s.rules.votesWithoutMemory() ? 0 : s.loss.upToTerm();
     }
@@ -212,8 +229,11 @@ final class Elections {
         leader.begin(afterLoss);
     }
 
-    /** Ongaro, 4.2.3 and 6.2: who has a live leader, or is one, does not help to depose it. */
-    boolean holdsOnToLeader() {
+    /**
+     * Returns whether this member is the leader or has recent contact with a reachable leader. In both cases the member
+     * refuses to help depose the leader (Ongaro, 4.2.3 and 6.2).
+     */
+    boolean hasLiveLeader() {
         if (s.election.isLeader()) {
             return true;
         }
@@ -221,28 +241,29 @@ final class Elections {
         if (current == null) {
             return false;
         }
-        int ordinal = s.members.ordinal(current); // unknown while this member has not heard of its own configuration
+        int ordinal = s.members.ordinal(current); // -1 until this member has received its configuration
         return (ordinal < 0 || s.replication.peer(ordinal).reachable) && s.election.leaderHeardRecently(s.nowNanos);
     }
 
-    /** Whether this member has promised its leader not to help {@code candidate}. */
+    /** Returns whether a leader lease promise forbids this member to vote for {@code candidate}. */
     boolean isBoundAgainst(String candidate) {
         return s.promise.bindsForNanos(candidate, s.nowNanos) > 0;
     }
 
-    /** Ongaro, 3.6.1. */
+    /** Returns whether a candidate's log is at least as up-to-date as this member's log (Ongaro, 3.6.1). */
     private boolean upToDate(long lastIndex, long lastTerm) {
         return lastTerm > s.log.lastTerm() || (lastTerm == s.log.lastTerm() && lastIndex >= s.log.lastIndex());
     }
 
     void onPreVoteRequest(String from, PreVoteRequest m) {
         if (m.term() > s.election.term() && from.equals(s.election.leader())) {
-            // Who asks for the term after ours has stopped leading ours; it has been restarted, most likely.
+            // The current leader requests a pre-vote for a later term, so it has stopped leading. Most likely it has
+            // restarted.
             becomeFollower(s.election.term(), null);
         }
         boolean granted = m.term() > s.election.term()
                 && upToDate(m.lastIndex(), m.lastTerm())
-                && !holdsOnToLeader()
+                && !hasLiveLeader()
                 && !isBoundAgainst(from)
                 && mayVote();
         s.out.send(from, new PreVoteResponse(s.election.term(), m.term(), granted, granted ? forgottenUpToTerm() : 0));
@@ -281,7 +302,7 @@ final class Elections {
         }
     }
 
-    /** The leader hands over to us. */
+    /** Starts an election immediately because the leader is transferring its leadership to this member. */
     void onTimeoutNow() {
         s.promise.electionOrdered(s.election.term() + 1, s.nowNanos);
         if (mayCampaign()) {

@@ -1,12 +1,12 @@
 package io.elastickv.embedded.internal.raft.core;
 
-/** What a log entry holds. The codes are on the wire and on disk: they never change meaning. */
+/** The type of a log entry. The codes appear in messages and on disk, so their meaning must never change. */
 public enum EntryKind {
-    /** Opens a leader's term; carries nothing (Ongaro, 6.4). */
+    /** An empty entry that a leader appends at the start of its term (Ongaro, 6.4). */
     NOOP(0),
     /** A command for the state machine. */
     COMMAND(1),
-    /** The group's members from this entry on: a {@link Configuration}, in effect as soon as it is appended. */
+    /** An encoded {@link Configuration}, which takes effect as soon as the entry is appended. */
     CONFIGURATION(2);
 
     private static final EntryKind[] BY_CODE = {NOOP, COMMAND, CONFIGURATION};
@@ -17,13 +17,13 @@ public enum EntryKind {
         this.code = (byte) code;
     }
 
-    /** The code that stands for this kind on the wire and on disk. */
+    /** Returns the code that represents this kind in messages and on disk. */
     public byte code() {
         return code;
     }
 
     /**
-     * The kind of a code.
+     * Returns the kind that has the given code.
      *
      * @throws IllegalArgumentException if no kind has this code
      */

@@ -8,8 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower's side of log replication (Ongaro, 3.5): stores what the leader sends, and acknowledges what is durable.
- * All it remembers is about the leader of this term.
+ * The follower's side of log replication (Ongaro, 3.5). The follower stores the entries that the leader sends and
+ * acknowledges them once they are durable. The replication state in this class refers to the leader of the current term
+ * and is reset when the leader changes.
  */
 final class Follower {
 
@@ -29,7 +30,10 @@ final class Follower {
     private long leaseMicros;
     private long grantedRequest;
 
-    /** The entry before the log is that of a snapshot which this incarnation has installed. */
+    /**
+     * Whether the entry that precedes the log is the last entry of a snapshot that was installed since the last
+     * restart.
+     */
     private boolean baseIsInstalled;
 
     Follower(CoreState state) {
@@ -38,7 +42,7 @@ final class Follower {
 
     void forgetLeader() {
         verifiedIndex = 0;
-        leaderCommitIndex = 0; // what an earlier one had committed may be lost, see LostMemory
+        leaderCommitIndex = 0; // An earlier leader's committed entries may be lost; see LostMemory.
         leaderRound = 0;
         ackedIndex = 0;
         ackedRound = 0;
@@ -50,30 +54,33 @@ final class Follower {
         grantedRequest = 0;
     }
 
-    /** Up to here our log is that of the leader. */
+    /** Returns the index up to which this member's log is known to match the leader's log. */
     long verifiedIndex() {
         return verifiedIndex;
     }
 
     /**
-     * Whether what we have as committed was seen to be that of our leader, be it in our log or only in a snapshot. What
-     * is applied here may be served then.
+     * Returns whether all entries that this member considers committed, in its log or in a snapshot, have been verified
+     * against the current leader. The member may serve reads from its state machine only if this is true.
      */
     boolean agrees() {
         return verifiedIndex >= s.commitIndex || s.rules.takesCommittedForAgreed();
     }
 
-    /** Whether that cannot be seen from what the leader sends. */
+    /** Returns whether the leader's messages are insufficient to verify this member's committed entries. */
     boolean isInDoubt() {
         return inDoubt && !agrees();
     }
 
-    /** What we may acknowledge: verified against this leader in this term, and durable, as is the term itself. */
+    /**
+     * Returns the highest index that this member may acknowledge. The entries must be verified against the current
+     * leader, and both the entries and the current term must be durable.
+     */
     long ackableIndex() {
         return s.durableTerm < s.election.term() ? 0 : Math.min(verifiedIndex, s.log.durableIndex());
     }
 
-    /** More may be durable than before. */
+    /** Schedules an acknowledgement if more verified entries have become durable. */
     void acknowledgeDurable() {
         if (ackableIndex() > ackedIndex) {
             ackPending = true;
@@ -82,9 +89,9 @@ final class Follower {
     }
 
     /**
-     * Takes a message of the leader that this member follows.
+     * Handles an append request from the current leader.
      *
-     * @return whether the log agrees with it
+     * @return whether the request confirmed that this member's log matches the leader's log
      */
     boolean append(AppendRequest m) {
         s.election.heardFromLeader(s.nowNanos);
@@ -102,12 +109,12 @@ final class Follower {
         if (seen) {
             verifiedIndex = Math.max(verifiedIndex, end);
         } else {
-            inDoubt = true; // all of it is behind the beginning of our log
+            inDoubt = true; // The whole request precedes the start of the local log.
         }
         leaderCommitIndex = Math.max(leaderCommitIndex, m.commitIndex());
         advanceCommit();
-        // Entries are acknowledged when they are durable. Until then there is an answer only if it says anything else:
-        // to a heartbeat, to a read round, or that we are alive although the disk takes its time.
+        // Entries are acknowledged once they are durable. An earlier response is sent only if it has another purpose:
+        // to answer a heartbeat or a ReadIndex round, or to show that this member is alive while its disk is slow.
         if (m.entries().isEmpty()
                 || ackableIndex() >= end
                 || !seen
@@ -121,11 +128,14 @@ final class Follower {
         return seen;
     }
 
-    /** Whether our log agrees with the leader's at {@code prevIndex}, and so everywhere before (Ongaro, 3.5). */
+    /**
+     * Checks that the local log matches the leader's log at {@code prevIndex}, and therefore at all earlier indexes
+     * (Ongaro, 3.5). Prepares a rejection if an uncommitted entry differs or is missing.
+     */
     private boolean verifyPrefix(AppendRequest m) {
         long known = s.log.termAt(m.prevIndex());
         if (known == m.prevTerm() || (known == RaftLog.NO_TERM && m.prevIndex() < s.log.firstIndex())) {
-            return true; // the entries tell, if they reach as far as our log
+            return true; // If prevIndex is compacted, the request's entries are compared instead.
         }
         if (contradictsCommitted(m.prevIndex(), m.prevTerm(), known)) {
             return false;
@@ -144,9 +154,10 @@ final class Follower {
     }
 
     /**
-     * Stores what is missing; the tail goes only from the first proven conflict on (Ongaro, figure 3.1).
+     * Appends the entries that the local log lacks. Existing entries are truncated only from the first actual conflict
+     * onward (Ongaro, figure 3.1).
      *
-     * @return false if the sender leads no more, which a snapshot of its successor's shows
+     * @return false if an installed snapshot from a later leader shows that the sender has been deposed
      */
     private boolean storeEntries(AppendRequest m) {
         List<LogEntry> entries = m.entries();
@@ -155,7 +166,7 @@ final class Follower {
             LogEntry entry = entries.get(i);
             long index = m.prevIndex() + 1 + i;
             if (entry.index() != index || entry.term() < previousTerm || entry.term() > m.term()) {
-                throw s.broken("entry " + entry + " cannot stand at index " + index + " after term " + previousTerm
+                throw s.broken("entry " + entry + " is not valid at index " + index + " after term " + previousTerm
                         + " in a message of term " + m.term());
             }
             previousTerm = entry.term();
@@ -175,8 +186,11 @@ final class Follower {
     }
 
     /**
-     * Whether the leader has another entry than ours at a committed index. A leader of now cannot; but one that was
-     * deposed without our knowledge can, if we have a snapshot from after that. It gets no answer.
+     * Handles a mismatch between the leader's entry and the local entry at {@code index}. A current leader cannot
+     * conflict with a committed entry. However, a deposed leader can conflict with a snapshot that was taken after the
+     * leader was deposed. Such a leader receives no response. Any other conflict with a committed entry stops the core.
+     *
+     * @return true if the request must be ignored, or false if the local entry is not committed
      */
     private boolean contradictsCommitted(long index, long term, long ownTerm) {
         if (index > s.commitIndex) {
@@ -185,11 +199,14 @@ final class Follower {
         if (baseIsInstalled && index == s.log.firstIndex() - 1 && !s.loss.isLost()) {
             return true;
         }
-        throw s.contradicted(
-                "the leader has term " + term + " at committed index " + index + ", this member has " + ownTerm);
+        throw s.contradicted("the leader has term " + term + " at committed index " + index
+                + ", but this member has term " + ownTerm);
     }
 
-    /** Ongaro, figure 3.1: the leader's commit index, but nothing that is not verified against this leader. */
+    /**
+     * Adopts the leader's commit index, but only as far as the log is verified against that leader (Ongaro, figure
+     * 3.1).
+     */
     private void advanceCommit() {
         long index = s.rules.committable(leaderCommitIndex, verifiedIndex, s.log.lastIndex());
         if (index > s.commitIndex) {
@@ -199,7 +216,7 @@ final class Follower {
         }
     }
 
-    /** Takes the answer to a request for a read point. */
+    /** Handles the leader's response to a ReadIndex request. */
     void onReadIndexResponse(ReadIndexResponse m) {
         if (!s.reads.isCurrentRequest(m.context()) || !agrees()) {
             return;
@@ -214,15 +231,18 @@ final class Follower {
         s.workPending = true;
     }
 
-    /** The log was compacted by the host: what stands before it is our own. */
+    /**
+     * Records that the host has compacted the log, so the log is preceded by a local checkpoint and not by a snapshot.
+     */
     void compacted() {
         baseIsInstalled = false;
     }
 
     /**
-     * A snapshot was installed. If a leader is known it counts as verified, unless we have lost our memory: whatever of
-     * it was committed by a later leader than ours, our leader can no longer commit anything else in its place, since
-     * the voters that made its successor acknowledge nothing to it.
+     * Records that a snapshot was installed. The snapshot counts as verified if a leader is known and this member has
+     * no log loss. This is safe even if a later leader committed some of the snapshot's entries. The known leader
+     * cannot commit different entries at those indexes, because the voters that elected its successor reject its
+     * requests.
      */
     void snapshotInstalled(long index, boolean leaderKnown) {
         baseIsInstalled = true;
@@ -234,8 +254,8 @@ final class Follower {
     }
 
     /**
-     * Says that this member has the beginning of the group's log, which all members have from where it was split off:
-     * so it agrees with that of the leader of the first term.
+     * Sends an unsolicited acknowledgement to the first leader of a group that a split has created. All members of such
+     * a group start with the same log, so this member's log is known to match the leader's log.
      */
     void greet(String leader) {
         long begin = s.log.lastIndex();
@@ -243,8 +263,9 @@ final class Follower {
     }
 
     /**
-     * Promises what the leader has asked for, counted from now: its message was sent before. Only in a term that is
-     * durable, or a restart would forget that there was anything to forget.
+     * Grants the leader lease that the leader has requested. The promise is measured from the current time, which is
+     * later than the time of the request. The current term must be durable, because otherwise this member would not
+     * know after a restart that it may have given a promise.
      */
     private void grantLease(String leader) {
         if (s.clockRead
@@ -260,7 +281,7 @@ final class Follower {
         if (rejection != null) {
             if (rejection.rejectedIndex() > verifiedIndex) {
                 s.out.send(leader, rejection);
-            } // else what was missing came right after
+            } // Otherwise a later request has already supplied the missing entries.
             rejection = null;
         }
         if (ackPending) {

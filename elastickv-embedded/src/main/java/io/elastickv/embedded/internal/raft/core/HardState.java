@@ -3,11 +3,11 @@ package io.elastickv.embedded.internal.raft.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must be durable before it is used: the latest term seen and the vote given in it (Ongaro, figure 3.1). One
- * record, so that no crash separates the two; the term never goes down.
+ * The current term and the vote in that term, which must be durable before the member acts on them (Ongaro, figure
+ * 3.1). Both values are stored in one record, so a crash cannot persist only one of them. The term never decreases.
  *
- * @param term latest term this member has seen, 0 before the first
- * @param votedFor name of the member voted for in this term, or null
+ * @param term the latest term that this member has seen, or 0 if it has seen none
+ * @param votedFor the name of the candidate that this member voted for in this term, or null
  */
 public record HardState(long term, @Nullable String votedFor) {
 

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * The group goes on without entries that this member takes for committed, after a loss of memory that was accepted. The
- * member has to give up its log and its state, but not its term and vote, and starts anew as one that has forgotten it:
- * then it gets all from its leader.
+ * Thrown when an operator has accepted data loss and the group has continued without entries that this member considers
+ * committed. The member must discard its log and its state machine, but keep its term and vote. It then restarts as a
+ * member with a log loss and receives all data from the leader.
  */
 public final class HistoryReplacedException extends IllegalStateException {
 
@@ -16,7 +16,7 @@ public final class HistoryReplacedException extends IllegalStateException {
         this.upToTerm = upToTerm;
     }
 
-    /** {@link MemoryLoss#upToTerm} of the member without its log. */
+    /** Returns the {@link MemoryLoss#upToTerm} with which the member must restart after discarding its log. */
     public long upToTerm() {
         return upToTerm;
     }

@@ -10,16 +10,19 @@ import java.util.Optional;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** What a leader decides: what enters the log, what is committed, who is a member, and who leads next. */
+/**
+ * Implements the leader's decisions: accepting proposals, advancing the commit index, changing the membership,
+ * confirming reads and transferring the leadership.
+ */
 final class Leader {
 
     private static final byte[] NO_PAYLOAD = {};
 
-    /** What has less than this part of the limit on uncommitted bytes is small... */
+    /** A proposal counts as small if its size is below {@code 1 / SMALL_PART} of the limit on uncommitted bytes. */
     private static final int SMALL_PART = 64;
     /**
-     * ...and may go beyond it by this part: large values on their way hold up no small ones, and no split that is to
-     * help.
+     * Small proposals may exceed the limit on uncommitted bytes by {@code 1 / RESERVED_PART}. Large values in flight
+     * therefore block neither small writes nor a split that would relieve the load.
      */
     private static final int RESERVED_PART = 8;
 
@@ -39,7 +42,7 @@ final class Leader {
         sender = new AppendSender(state);
     }
 
-    /** Opens the term that was won. */
+    /** Starts a term as leader and appends the term's first entry. */
     void begin(boolean afterLoss) {
         s.reads.beginTerm();
         transferTarget = null;
@@ -71,9 +74,9 @@ final class Leader {
     // ------------------------------------------------------------------------------------------------ time
 
     /**
-     * Advances the clock.
+     * Handles the leader's timers.
      *
-     * @return false if this member has to stop leading
+     * @return false if this member must step down
      */
     boolean tick() {
         if (!s.replication.quorumActive(s.nowNanos)) {
@@ -82,7 +85,7 @@ final class Leader {
         if (transferTarget != null && s.nowNanos - transferDeadlineNanos >= 0) {
             transferTarget = null;
             if (isNoVoter()) {
-                return false; // whoever was to lead next does not answer; the others will find somebody
+                return false; // The transfer target did not respond, so let the voters elect a leader.
             }
         }
         // A request to take over may have been lost. It needs its own timer, because steady reads postpone heartbeats.
@@ -97,7 +100,8 @@ final class Leader {
     }
 
     /**
-     * Whether a heartbeat is the next thing to do, if there is anybody to send one to: the last one is answered by now.
+     * Returns whether the leader's only pending work is a heartbeat, or the leader has no peers and no pending work.
+     * The responses to the previous heartbeat should have arrived by this time.
      */
     boolean isOnlyHeartbeatDue() {
         return transferTarget == null && !s.workPending && (s.members.count() == 1 || dueInNanos() <= 0);
@@ -130,7 +134,8 @@ final class Leader {
         }
         if (s.log.lastIndex() > s.log.durableIndex()
                 && s.log.cachedBytes() + bytes > s.config.maxCachedEntryBytes() + most) {
-            // The others commit without this member, whose disk is slower: what waits for it stays in memory.
+            // The followers are committing faster than the local disk can write, and unwritten entries cannot be
+            // evicted from memory.
             return new Proposal.Overloaded();
         }
         long first = s.log.lastIndex() + 1;
@@ -199,7 +204,10 @@ final class Leader {
         return now.isVoter(member) && now.voters().size() == 1 ? member + " is the last voter" : null;
     }
 
-    /** Whether this leader does not vote, and that is decided: it has taken itself out, or led as a last resort. */
+    /**
+     * Returns whether this leader is not a voter in the committed configuration. This happens if the leader has removed
+     * itself, or if it is a learner that campaigned as a last resort.
+     */
     private boolean isNoVoter() {
         return !s.members.selfVotes() && s.configurations.latestIndex() <= s.commitIndex;
     }
@@ -215,7 +223,10 @@ final class Leader {
         s.workPending = true;
     }
 
-    /** Ongaro, 3.6.2: only entries of the own term are committed by counting, and older ones with them. */
+    /**
+     * Advances the commit index. Only entries of the current term are committed by counting replicas, and older entries
+     * are committed indirectly with them (Ongaro, 3.6.2).
+     */
     void advanceCommit() {
         long index = s.replication.majorityIndex(s.log.durableIndex());
         if (index <= s.commitIndex || !s.rules.commitsByCounting(s.log.termAt(index), s.election.term())) {
@@ -230,7 +241,7 @@ final class Leader {
         }
         s.setCommitIndex(index);
         if (index >= termStartIndex) {
-            s.remember(); // whatever this member may have forgotten: its log is that of the group now
+            s.markRecovered(); // This log is now authoritative, so any earlier log loss is resolved.
         }
         if (!s.members.selfVotes() && isNoVoter() && transferTarget == null) {
             String successor = s.replication.bestVoter();
@@ -241,14 +252,20 @@ final class Leader {
         s.workPending |= s.reads.hasWaiting();
     }
 
-    /** A snapshot that was fetched before this member led has what follows from its log up to {@code index}. */
+    /**
+     * Commits the log up to {@code index}, because a snapshot that was fetched before this member became the leader
+     * contains those entries.
+     */
     void snapshotCommits(long index) {
         if (index > s.commitIndex) {
             commit(index);
         }
     }
 
-    /** A member that has lost the end of its log starts anew. */
+    /**
+     * Resets the progress of a follower that has lost the tail of its log, and sends it the index up to which it must
+     * recover.
+     */
     void onMemoryLost(String from, int ordinal, MemoryLost m) {
         s.replication.forget(ordinal, s.nowNanos);
         s.out.send(from, new RecoverUpTo(s.election.term(), m.context(), s.log.lastIndex()));
@@ -269,17 +286,20 @@ final class Leader {
     }
 
     private void confirmRound() {
-        if (s.reads.roundUnderWay()
+        if (s.reads.roundInProgress()
                 && s.replication.answersToRound(s.reads.round()) >= s.rules.readQuorum(s.members.quorum())) {
             s.reads.roundConfirmed(s.election.term(), s.out);
             s.workPending |= s.reads.hasWaiting();
         }
     }
 
-    /** Whether nobody else can have been elected when the clock was read, which was after all that waits had come. */
+    /**
+     * Returns whether the leader lease was valid at the latest clock reading, which was taken after all pending reads
+     * had arrived. If so, no other leader can have been elected by that time.
+     */
     private boolean holdsLease() {
         return s.clockRead
-                && !s.lease.isGivenUp()
+                && !s.lease.isReleased()
                 && s.replication.grantsOf(s.lease.firstGoodMicros(s.readNanos)) >= s.members.quorum();
     }
 
@@ -296,15 +316,16 @@ final class Leader {
     }
 
     void buildMessages() {
-        // Only now: the wall clock, by which keys expire, was read after these requests had come.
+        // These reads are answered here and not on arrival, because the wall-clock time that decides key expiry must be
+        // read after the requests have arrived.
         s.reads.answerConfirmed(s.election.term(), s.commitIndex, s.wallMillis, s.out);
-        confirmRound(); // the voters may have changed
+        confirmRound(); // The set of voters may have changed.
         if (s.reads.anyOnLeader() && s.rules.servesReads(s.commitIndex, termStartIndex) && holdsLease()) {
-            s.reads.roundConfirmed(s.election.term(), s.out); // these came first
+            s.reads.roundConfirmed(s.election.term(), s.out); // These reads are older.
             s.reads.answerWaiting(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         }
         while (s.rules.servesReads(s.commitIndex, termStartIndex) && s.reads.startRound(s.commitIndex, s.wallMillis)) {
-            confirmRound(); // at once in a group of one
+            confirmRound(); // Succeeds immediately if this member is the only voter.
         }
         sender.send();
         if (transferTarget == null || transferAsked) {
@@ -312,11 +333,11 @@ final class Leader {
         }
         int target = s.members.ordinal(transferTarget);
         if (target < 0 || target >= s.members.voters()) {
-            transferTarget = null; // no longer a voter
+            transferTarget = null; // The target has ceased to be a voter.
         } else if (s.replication.peer(target).matchIndex == s.log.lastIndex()) {
             transferAsked = true;
             transferAskedNanos = s.nowNanos;
-            s.lease.giveUp();
+            s.lease.release();
             s.out.send(transferTarget, new TimeoutNow(s.election.term()));
         }
     }

@@ -1,17 +1,18 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * The leader's lease (Ongaro, 6.4.1): while a majority of the voters has promised to elect nobody else there is no
- * later leader, so nothing can be committed that this one does not know of, and it answers reads without a round of
- * messages.
+ * The leader's side of a leader lease (Ongaro, 6.4.1). While a majority of the voters has promised not to elect another
+ * member, no later leader can exist. The leader therefore knows every committed entry and can answer reads without a
+ * ReadIndex round.
  *
- * <p>Each append message asks for a promise, and says when that was on this leader's clock. A follower promises from
- * when it has got the message, which is later, and says in its next answer which request that was for
- * ({@link LeasePromise}). So what a follower promised ends after the time asked for, counted from the request; a tenth
- * less is used, since clocks do not run equally fast.
+ * <p>Each append request asks for a promise and carries the send time according to the leader's clock. A follower's
+ * promise starts when the request arrives, and the follower's next response identifies the request that was granted
+ * (see {@link LeasePromise}). The promise therefore lasts at least for the requested duration, measured from the send
+ * time. The leader uses only 90 % of that duration, because clock rates differ.
  *
- * <p>Who hands the leadership over gives its lease up first, as the voters are then free to elect at once. It gets none
- * in the same term again: the order to campaign may arrive at any later time.
+ * <p>A leader releases its lease before it transfers the leadership, because the voters may then elect the successor
+ * immediately. The leader does not acquire another lease in the same term, because its {@code TimeoutNow} message may
+ * be delivered at any later time.
  */
 final class LeaderLease {
 
@@ -19,38 +20,41 @@ final class LeaderLease {
     private final Rules rules;
 
     private long beganNanos;
-    private boolean givenUp = true;
+    private boolean released = true;
 
     LeaderLease(LeaseTimes times, Rules rules) {
         this.times = times;
         this.rules = rules;
     }
 
-    /** A term was won: whatever was promised before is void. */
+    /** Starts a new term as leader. Promises from earlier terms do not count. */
     void begin(long nowNanos) {
         beganNanos = nowNanos;
-        givenUp = !times.areUsed();
+        released = !times.areUsed();
     }
 
-    void giveUp() {
-        givenUp |= rules.givesLeaseUp();
+    void release() {
+        released |= rules.givesLeaseUp();
     }
 
-    boolean isGivenUp() {
-        return givenUp;
+    boolean isReleased() {
+        return released;
     }
 
-    /** What a message of now says of when it asks: microseconds in this term, from 1 on; 0 if it does not ask. */
+    /**
+     * Returns the timestamp that identifies a lease request sent at {@code nowNanos}. The timestamp counts microseconds
+     * since the start of the term, beginning at 1. Returns 0 if the leader requests no lease.
+     */
     long requestMicros(long nowNanos) {
-        return givenUp ? 0 : (nowNanos - beganNanos) / 1_000 + 1;
+        return released ? 0 : (nowNanos - beganNanos) / 1_000 + 1;
     }
 
-    /** For how long it asks. */
+    /** Returns the requested lease duration in microseconds, or 0 if the leader requests no lease. */
     long askedMicros() {
-        return givenUp ? 0 : times.askedNanos() / 1_000;
+        return released ? 0 : times.askedNanos() / 1_000;
     }
 
-    /** The first request whose promises still last at {@code nowNanos}. */
+    /** Returns the timestamp of the oldest lease request whose promises are still valid at {@code nowNanos}. */
     long firstGoodMicros(long nowNanos) {
         long over = nowNanos - beganNanos - rules.usableLease(askedMicros() * 1_000);
         return Math.max(1, Math.floorDiv(over, 1_000L) + 2);

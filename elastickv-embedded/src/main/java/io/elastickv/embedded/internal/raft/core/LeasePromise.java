@@ -3,34 +3,40 @@ package io.elastickv.embedded.internal.raft.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This member's promise to a leader that answers reads under a {@link LeaderLease}: until it is over this member votes
- * for nobody else, and does not campaign, whatever it hears of the leader. Two things end it earlier:
+ * A follower's promise that supports a {@link LeaderLease}. Until the promise expires, this member neither campaigns
+ * nor votes for any member except that leader, even if the leader appears to have failed. Two events end the promise
+ * early:
  *
  * <ul>
- *   <li>the leader orders an election, which it does only after it has given its lease up;
- *   <li>a promise to a later leader: there can only be one when no majority was bound any more.
+ *   <li>The leader starts a leadership transfer. The leader always releases its lease first.
+ *   <li>This member gives a promise to a later leader. A later leader can exist only if the earlier lease has lost its
+ *       majority.
  * </ul>
  *
- * <p>A restart forgets it. So a member that may have promised something before is bound for a while after its start.
+ * <p>The promise is not persisted. After a restart, a member that may have given a promise therefore waits for the
+ * longest possible promise to expire.
  */
 final class LeasePromise {
 
     private final Rules rules;
 
-    /** The term that it was given in; if that is forgotten, the latest that it can have been. */
+    /** The term in which the promise was given. After a restart, the latest term in which it may have been given. */
     private long term;
-    /** To whom; null if that is forgotten. */
+    /** The leader that received the promise, or null if the leader is unknown after a restart. */
     private @Nullable String leader;
 
     private long endNanos;
 
-    /** Nothing is promised. */
+    /** Creates the state of a member that has given no promise. */
     LeasePromise(Rules rules, long nowNanos) {
         this.rules = rules;
         endNanos = nowNanos;
     }
 
-    /** There may have been one in a term up to {@code latestTerm}, and until {@code latestEndNanos}. */
+    /**
+     * Assumes that, before the restart, this member gave a promise in {@code latestTerm} or earlier that lasts until
+     * {@code latestEndNanos}.
+     */
     void forgotten(long latestTerm, long latestEndNanos) {
         if (rules.remembersPromises()) {
             term = latestTerm;
@@ -44,14 +50,20 @@ final class LeasePromise {
         endNanos = newEndNanos;
     }
 
-    /** A leader has ordered an election in {@code electionTerm}, the term after its own. */
+    /**
+     * Ends the promise if the leader of its term, or a later leader, has started a leadership transfer.
+     * {@code electionTerm} is that leader's term plus one.
+     */
     void electionOrdered(long electionTerm, long nowNanos) {
         if (electionTerm > term) {
             endNanos = nowNanos;
         }
     }
 
-    /** For how long this member must not help to elect {@code candidate}; not positive if it may. */
+    /**
+     * Returns for how many more nanoseconds this member must not vote for {@code candidate}. A result of zero or less
+     * means that the vote is allowed.
+     */
     long bindsForNanos(String candidate, long nowNanos) {
         return candidate.equals(leader) || !rules.keepsPromises() ? 0 : endNanos - nowNanos;
     }

@@ -1,19 +1,20 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * For how long members of a group promise to elect nobody else, so that their leader answers reads without asking them
- * each time; see {@link LeaderLease}. It needs monotonic clocks that run equally fast, but for a tenth.
+ * The durations of leader leases; see {@link LeaderLease}. Leader leases assume that the rates of the members'
+ * monotonic clocks differ by at most 10 %.
  *
- * @param askedNanos for how long this member asks as leader; 0 for no leases: then it promises nothing either
- * @param longestNanos the longest that it promises, and that any earlier incarnation of it has promised: for so long it
- *     elects nobody after a start, since it may have forgotten a promise
+ * @param askedNanos the lease duration that this member requests as leader. A value of 0 disables leader leases, and
+ *     the member then gives no promises either.
+ * @param longestNanos the longest promise that this member gives, or has given before any restart. The member does not
+ *     vote for this long after a start, because an earlier promise may still be valid.
  */
 public record LeaseTimes(long askedNanos, long longestNanos) {
 
-    /** No leases: a leader asks for every read, and nobody has to trust a clock. */
+    /** Disables leader leases. Every read is confirmed by a majority, and safety does not depend on clocks. */
     public static final LeaseTimes NONE = new LeaseTimes(0, 0);
 
-    /** Rejects contradictions, naming field and value. */
+    /** Validates the durations. */
     public LeaseTimes {
         if (askedNanos < 0 || askedNanos > longestNanos) {
             throw new IllegalArgumentException(

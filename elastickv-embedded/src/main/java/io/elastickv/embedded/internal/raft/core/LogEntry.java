@@ -3,22 +3,22 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.Arrays;
 
 /**
- * One entry of the replicated log.
+ * An entry of the replicated log.
  *
- * <p>The payload is shared, not copied: whoever makes an entry gives the array away, and nobody changes it afterwards.
+ * <p>The entry takes ownership of the payload array and does not copy it. The array must not be modified afterwards.
  *
- * @param index position in the log, from 1
- * @param term the term of the leader that created the entry, from 1
- * @param kind what the payload is
- * @param payload the bytes, empty for a no-op
+ * @param index the entry's position in the log, starting at 1
+ * @param term the term of the leader that created the entry, starting at 1
+ * @param kind the type of the payload
+ * @param payload the entry's content, which is empty for a no-op
  */
-@SuppressWarnings("ArrayRecordComponent") // copying every payload would cost more than the rule is worth
+@SuppressWarnings("ArrayRecordComponent") // Copying every payload would be too expensive.
 public record LogEntry(long index, long term, EntryKind kind, byte[] payload) {
 
-    /** What an entry is taken to cost on top of its payload where bytes are counted: headers and references. */
+    /** The estimated size of an entry's headers and references, which size limits add to the payload length. */
     static final int OVERHEAD_BYTES = 48;
 
-    /** Compares the payload's bytes, not the arrays' identity. */
+    /** Compares the payloads by content, not by array identity. */
     @Override
     public boolean equals(Object other) {
         return other instanceof LogEntry that
@@ -33,13 +33,13 @@ public record LogEntry(long index, long term, EntryKind kind, byte[] payload) {
         return (Long.hashCode(index) * 31 + Long.hashCode(term)) * 31 + Arrays.hashCode(payload);
     }
 
-    /** Index, term, kind and size; never the payload, which is the user's data. */
+    /** Returns the index, term, kind and payload size. The payload is omitted because it contains user data. */
     @Override
     public String toString() {
         return index + ":" + term + ":" + kind + "(" + payload.length + ")";
     }
 
-    /** Bytes this entry counts for in windows and caches. */
+    /** Returns the size with which this entry counts toward the limits of append windows and caches. */
     int countedBytes() {
         return payload.length + OVERHEAD_BYTES;
     }

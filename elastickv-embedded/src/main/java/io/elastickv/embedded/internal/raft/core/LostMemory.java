@@ -5,33 +5,37 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.RecoverUpTo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member whose log may miss, at its end, entries that it has acknowledged: it must not vote as if it had them, for
- * with its vote somebody could be elected who misses them too.
+ * Recovers a member from a <em>log loss</em>, which the code also calls "lost memory". After a log loss, the tail of
+ * the member's log may lack entries that the member has acknowledged, for example because they were never synced. The
+ * member must not vote until it has recovered, because its vote could elect a candidate that lacks those entries too.
  *
- * <p>It asks its leader where the leader's log ends, with a number that no earlier request had, so the answer is from
- * after the loss. What the member ever acknowledged and what anybody counts on is at or before that index in the
- * leader's log: it was acknowledged to this leader, or to an earlier one and is committed, or will never be. When the
- * member has all of it on its disk again it is as good as before. Another leader is asked anew. Term and vote are never
- * lost, so what it acknowledges now is true.
+ * <p>The member asks the leader for the leader's last index. The request carries a unique number, so the response is
+ * known to date from after the loss. Every relevant entry that the member ever acknowledged is in the leader's log at
+ * or before that index: the entry was either acknowledged to this leader, or it was acknowledged to an earlier leader
+ * and is committed or never will be. The member has recovered once its log is durable up to that index. If the leader
+ * changes, the member repeats the request. The term and the vote are never lost, so the member's new acknowledgements
+ * remain valid during the recovery.
  *
- * <p>If so many have lost their memory that there is no leader to ask, their operators may accept the loss. Then they
- * vote, and their votes say what they may have forgotten ({@link Ballot}). The group goes on from the log of the one
- * that is elected. What others have in its place was never committed, for all that anybody can know from now on: be it
- * in their logs or in their checkpoints, which may be ahead of them. So no member takes for granted that its committed
- * entries are those of its leader: it serves no reads, and acknowledges nothing, beyond the point up to which it has
- * seen that they are ({@link Follower}). If it cannot tell from what the leader sends, it asks, as above: the leader
- * then begins anew at the end of its log, and comes to where both logs agree. If that is before all that this member
- * has, or if it has committed something else, the member gives up all it has and gets the state of the leader
- * ({@link CoreState#contradicted}).
+ * <p>If so many members have a log loss that no leader can be elected, their operators may accept data loss. The
+ * members then vote, and each vote reports the terms whose entries may be lost (see {@link Ballot}). The group
+ * continues from the log of the elected member. Conflicting entries on other members are treated as if they had never
+ * been committed. This applies to their logs and also to their checkpoints, which may be ahead of the logs.
+ *
+ * <p>A member therefore never assumes that its committed entries match those of the leader. It serves reads and
+ * acknowledges entries only as far as it has verified the match (see {@link Follower}). If the leader's messages do not
+ * allow that verification, the member sends the request described above. The leader then probes backward from the end
+ * of its log until both logs match. If the match precedes the member's whole log, or the member has committed a
+ * different entry, the member discards its data and receives the leader's state (see {@link CoreState#contradicted}).
  */
 final class LostMemory {
 
     /**
-     * For so long a leader may seem to have another history without having one: it begins anew at the end of its log
-     * when it is asked, and is told where ours ends; and one that was deposed, and lacks what its successor has
-     * committed and we have in a snapshot, does not know for a timeout.
+     * The number of election timeouts for which a leader's history may appear to differ although it does not. There are
+     * two causes. First, the leader needs time to probe backward from the end of its log after a request. Second, a
+     * deposed leader may lack entries that its successor has committed and that this member has in a snapshot, and the
+     * deposed leader takes up to one election timeout to step down.
      */
-    private static final int DOUBTFUL_TIMEOUTS = 3;
+    private static final int VERIFICATION_TIMEOUTS = 3;
 
     private final CoreState s;
     private final Follower follower;
@@ -42,13 +46,13 @@ final class LostMemory {
     private long recoverUpTo;
     private long askedAtNanos;
     private long matchedAtNanos;
-    /** When the leader of now was heard of first. */
+    /** The time at which this member first learned of the current leader. */
     private long leaderSinceNanos;
 
     /**
-     * Creates the state of one incarnation.
+     * Creates the recovery state when the member starts.
      *
-     * @param firstContext random, see {@link MemoryLost}
+     * @param firstContext a random initial request number; see {@link MemoryLost}
      */
     LostMemory(CoreState state, Follower follower, long firstContext) {
         s = state;
@@ -66,7 +70,7 @@ final class LostMemory {
         leaderSinceNanos = s.nowNanos;
     }
 
-    /** The leader has sent something that fits: it has a true idea of where we are. */
+    /** Records that an append request matched the local log, so the leader knows this member's actual position. */
     void matched() {
         matchedAtNanos = s.nowNanos;
         recovered();
@@ -77,9 +81,9 @@ final class LostMemory {
             return;
         }
         if (follower.isInDoubt()
-                && s.nowNanos - leaderSinceNanos > DOUBTFUL_TIMEOUTS * s.config.electionTimeoutNanos()) {
+                && s.nowNanos - leaderSinceNanos > VERIFICATION_TIMEOUTS * s.config.electionTimeoutNanos()) {
             throw s.contradicted("the log of the leader, which ends at " + m.lastIndex()
-                    + ", does not meet that of this member, which begins at " + s.log.firstIndex());
+                    + ", has no entry in common with the log of this member, which begins at " + s.log.firstIndex());
         }
         if (!answered) {
             answered = true;
@@ -88,20 +92,20 @@ final class LostMemory {
         }
     }
 
-    /** More may be recovered than before. */
+    /** Ends the recovery if the log is verified and durable up to the index that the leader reported. */
     void recovered() {
         if (isLost() && answered && follower.ackableIndex() >= recoverUpTo) {
-            s.remember();
+            s.markRecovered();
         }
     }
 
-    /** Where the log ends now, and whether it is the leader's, is to be found out anew. */
+    /** Restarts an unfinished recovery, because the snapshot may have changed the end of the log and its content. */
     void snapshotInstalled() {
         recovered();
         if (isLost()) {
             asked = false;
             answered = false;
-            context++; // an answer that is on its way is about the log of before
+            context++; // A response that is still in flight refers to the previous log.
         }
     }
 
@@ -115,7 +119,10 @@ final class LostMemory {
         }
     }
 
-    /** Nanoseconds until a request is to be sent, not positive if it is now; {@link Long#MAX_VALUE} for never. */
+    /**
+     * Returns the nanoseconds until the next request is due. The result is zero or negative if a request is due now,
+     * and {@link Long#MAX_VALUE} if no request is needed.
+     */
     long dueInNanos(@Nullable String leader) {
         if (leader == null || !(isLost() || follower.isInDoubt())) {
             return Long.MAX_VALUE;
@@ -123,8 +130,8 @@ final class LostMemory {
         if (!asked) {
             return 0;
         }
-        // An acknowledgement of before the loss may have reached the leader after the request; then nothing it sends
-        // fits any more, and it has to be asked again.
+        // An acknowledgement from before the loss may have reached the leader after the request. The leader's append
+        // requests then stop matching, so the request must be repeated.
         return answered
                 ? matchedAtNanos + s.config.electionTimeoutNanos() / 2 - s.nowNanos
                 : askedAtNanos + s.config.heartbeatIntervalNanos() - s.nowNanos;

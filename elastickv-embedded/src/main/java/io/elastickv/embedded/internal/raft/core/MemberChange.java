@@ -1,33 +1,33 @@
 package io.elastickv.embedded.internal.raft.core;
 
-/** A step from one {@link Configuration} to the next (Ongaro, 4.1): always about one member. */
+/** A change from one {@link Configuration} to the next. Each change affects a single member (Ongaro, 4.1). */
 public sealed interface MemberChange {
 
-    /** The member it is about. */
+    /** Returns the name of the affected member. */
     String member();
 
     /**
-     * Lets a new member have the log, without a vote (Ongaro, 4.2.1).
+     * Adds a learner, which receives the log but does not vote (Ongaro, 4.2.1).
      *
-     * @param member a name that no member of the group has or had
+     * @param member a name that no current or former member of the group has used
      */
     record AddLearner(String member) implements MemberChange {}
 
     /**
-     * Gives a learner that has caught up a vote.
+     * Promotes a learner that has caught up to a voter.
      *
-     * @param member the learner
+     * @param member the name of the learner
      */
     record Promote(String member) implements MemberChange {}
 
-    /** Takes a member out, be it a voter, a learner or the leader itself. */
+    /** Removes a voter or a learner. The leader may remove itself. */
     record Remove(String member) implements MemberChange {}
 
     /**
-     * Leaves the members as they are, in a new version: proof for one that was made for an earlier one that it is not
-     * among them.
+     * Increases the configuration's version without changing the members. The new version proves to a replica that was
+     * created for an earlier version that the replica is not a member.
      *
-     * @param member the one that it is for, no member
+     * @param member the name of that replica, which must not be a member
      */
     record Exclude(String member) implements MemberChange {}
 }

@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.List;
 
 /**
- * The configuration in effect by ordinal, so that acknowledgements are kept per member in arrays: who answers twice
- * still counts once. Voters have the ordinals from 0 on, learners those after. Ordinals are good until the next
- * {@link #use}.
+ * Assigns an ordinal to each member of the current configuration. Acknowledgements are stored in arrays that are
+ * indexed by ordinal, so a member that responds twice still counts once. The voters' ordinals start at 0, and the
+ * learners' ordinals follow. Ordinals are valid until the next call to {@link #use}.
  */
 final class Members {
 
@@ -35,17 +35,17 @@ final class Members {
         return configuration;
     }
 
-    /** Voters and learners. */
+    /** Returns the number of voters and learners. */
     int count() {
         return names.length;
     }
 
-    /** Whoever has an ordinal below this one votes. */
+    /** Returns the number of voters. A member is a voter if its ordinal is below this number. */
     int voters() {
         return voters;
     }
 
-    /** This member's own ordinal, or -1 if it is no member. */
+    /** Returns the local member's ordinal, or -1 if the local member is not in the configuration. */
     int self() {
         return self;
     }
@@ -67,7 +67,7 @@ final class Members {
         return ordinal >= 0 && ordinal < voters;
     }
 
-    /** The ordinal of a member, or -1 of a stranger. */
+    /** Returns the ordinal of the named member, or -1 if the name is not in the configuration. */
     int ordinal(String name) {
         for (int i = 0; i < names.length; i++) {
             if (names[i].equals(name)) {

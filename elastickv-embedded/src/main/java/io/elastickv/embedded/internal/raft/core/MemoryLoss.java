@@ -1,16 +1,15 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * What a member may have forgotten of what it acknowledged. A vote says so, and the candidate counts with it: see
- * {@link Ballot}.
+ * Describes a log loss, in which the tail of a member's log may lack entries that the member has acknowledged. The
+ * member reports the loss with each vote, so that the candidate can take it into account; see {@link Ballot}.
  *
- * @param upToTerm entries of this term and of earlier ones may be missing at the end of its log although it
- *     acknowledged them; 0 if it has forgotten nothing
- * @param accepted whether its operator lets the group go on without what nobody has any more
+ * @param upToTerm the highest term whose acknowledged entries may be missing, or 0 if the log is intact
+ * @param accepted whether the member's operator allows the group to continue without entries that no member has
  */
 public record MemoryLoss(long upToTerm, boolean accepted) {
 
-    /** Nothing is forgotten. */
+    /** The value for a member whose log is intact and whose operator has not accepted data loss. */
     public static final MemoryLoss NONE = new MemoryLoss(0, false);
 
     /** Rejects a negative term. */
@@ -20,7 +19,7 @@ public record MemoryLoss(long upToTerm, boolean accepted) {
         }
     }
 
-    /** Whether anything may be forgotten. */
+    /** Returns whether any acknowledged entries may be missing. */
     public boolean isLost() {
         return upToTerm > 0;
     }

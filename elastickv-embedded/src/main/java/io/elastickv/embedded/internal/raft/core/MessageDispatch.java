@@ -14,7 +14,7 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.TimeoutNow;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.VoteRequest;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.VoteResponse;
 
-/** Checks the term of a message, and hands it to the part of the core that it is for. */
+/** Checks the term of each incoming message and passes the message to the responsible component of the core. */
 final class MessageDispatch {
     private final CoreState s;
     private final Follower follower;
@@ -41,17 +41,20 @@ final class MessageDispatch {
         this.quiescence = quiescence;
     }
 
-    /** @param sender the ordinal of {@code from}, or -1 if it is no member */
+    /**
+     * Handles a message from the member {@code from}.
+     *
+     * @param sender the ordinal of {@code from}, or -1 if the sender is not in the configuration
+     */
     void handle(String from, int sender, RaftMessage message) {
         if (message instanceof PreVoteRequest m) {
-            elections.onPreVoteRequest(from, m); // its term is a question, not a fact
+            elections.onPreVoteRequest(from, m); // The term of a pre-vote is hypothetical and is not adopted.
             return;
         }
         if (message instanceof VoteRequest m) {
             if (m.leadershipTransfer()) {
                 s.promise.electionOrdered(m.term(), s.nowNanos);
-            } else if (m.term() > s.election.term()
-                    && (elections.holdsOnToLeader() || elections.isBoundAgainst(from))) {
+            } else if (m.term() > s.election.term() && (elections.hasLiveLeader() || elections.isBoundAgainst(from))) {
                 return;
             }
         }
@@ -97,7 +100,7 @@ final class MessageDispatch {
                 elections.onTimeoutNow();
             }
         } else if (message instanceof Quiesce) {
-            quiescence.wake(from); // this member cannot follow it
+            quiescence.wake(from); // This member cannot become quiescent yet.
         } else if (message instanceof SnapshotRequired m) {
             if (follows(from, m)) {
                 snapshotNeed.required(m.leastIndex());
@@ -125,12 +128,13 @@ final class MessageDispatch {
 
     private void onAppendRequest(String from, AppendRequest m) {
         if (m.term() < s.election.term()) {
-            // Tells a leader of the past that it is one, and one that is stuck in an old term how far we are.
+            // The response carries the current term, so that a leader from an earlier term steps down and catches up.
             s.out.send(from, new AppendResponse(s.election.term(), 0, false, 0, 0, m.prevIndex(), 0, 0));
             return;
         }
         if (s.election.isLeader()) {
-            throw s.broken("member " + from + " leads term " + m.term() + ", and so does this one");
+            throw s.broken(
+                    "member " + from + " leads term " + m.term() + ", but this member is the leader of that term too");
         }
         if (!from.equals(s.election.leader())) {
             if (s.election.leader() != null) {

@@ -1,20 +1,21 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * How far a follower is, as its leader knows it.
+ * The leader's view of one follower's replication progress.
  *
  * @param peer the follower's name
- * @param voter whether it votes; a learner otherwise
- * @param remembers false for a member that has said that it lost the end of its log, until it has all of it again: it
- *     does not vote meanwhile
- * @param caughtUp whether it is as near as replication gets: a learner may then become a voter (Ongaro, 4.2.1)
- * @param state how entries are sent to it
- * @param matchIndex it has acknowledged everything up to here
- * @param nextIndex the next entry to send
- * @param lastContactNanos when it was last heard from, on the core's clock
- * @param reachable false if the failure detector says it is gone
- * @param inFlightAppends append messages not yet acknowledged
- * @param inFlightBytes bytes of entries in them
+ * @param voter true for a voter and false for a learner
+ * @param remembers false if the follower has reported a log loss and has not yet recovered the entries; the follower
+ *     does not vote during that time
+ * @param caughtUp whether the follower keeps up with the leader's log, so that a learner may be promoted (Ongaro,
+ *     4.2.1)
+ * @param state how the leader sends entries to the follower
+ * @param matchIndex the index up to which the follower has acknowledged the log
+ * @param nextIndex the index of the next entry to send
+ * @param lastContactNanos the time of the follower's last response, according to the core's clock
+ * @param reachable false if the failure detector reports the follower as unreachable
+ * @param inFlightAppends the number of unacknowledged append requests
+ * @param inFlightBytes the size of the entries in the unacknowledged append requests
  */
 public record PeerProgress(
         String peer,
@@ -29,13 +30,15 @@ public record PeerProgress(
         int inFlightAppends,
         long inFlightBytes) {
 
-    /** How entries are sent to a follower. */
+    /** How the leader sends entries to a follower. */
     public enum State {
-        /** Its log may differ: one message at a time until the place where the logs agree is found. */
+        /**
+         * The follower's log may differ. The leader sends one request at a time until it finds where the logs match.
+         */
         PROBE,
-        /** It follows: messages are sent ahead of the acknowledgements, within the window. */
+        /** The logs match. The leader pipelines requests up to the limits of the append window. */
         REPLICATE,
-        /** It needs entries that the leader's log no longer has. */
+        /** The follower needs entries that the leader has already compacted. */
         NEEDS_SNAPSHOT
     }
 }

@@ -2,7 +2,10 @@ package io.elastickv.embedded.internal.raft.core;
 
 import io.elastickv.embedded.internal.raft.core.PeerProgress.State;
 
-/** One follower as its leader sees it, with the window of appends in flight to it. Belongs to one term. */
+/**
+ * The leader's state for one follower, including the window of append requests in flight. The state is reset at the
+ * start of each term.
+ */
 final class Progress {
 
     int ordinal;
@@ -11,7 +14,10 @@ final class Progress {
     State state = State.PROBE;
     long matchIndex;
     long nextIndex;
-    /** In PROBE: a message is under way, nothing more is sent before its answer or the next heartbeat. */
+    /**
+     * Whether a probe is in flight. In the PROBE state, no further request is sent until the response arrives or the
+     * next heartbeat is due.
+     */
     boolean probeOutstanding;
 
     boolean reachable = true;
@@ -20,19 +26,19 @@ final class Progress {
     long sentCommitIndex;
     long sentRound;
     long ackedRound;
-    /** The newest request for a lease that the peer has granted, 0 if none. */
+    /** The newest leader lease request that the follower has granted, or 0 if it has granted none. */
     long grantedRequest;
 
-    /** First index of the outstanding read of old entries, or 0. */
+    /** The first index of the log read that is in progress for this follower, or 0 if there is no such read. */
     long logReadFrom;
 
     /** Whether the follower has yet to be sent its first notice that it needs a snapshot. */
     boolean snapshotNoticePending;
 
-    /** The time of the last such notice. */
+    /** The time at which the follower was last notified that it needs a snapshot. */
     long snapshotNoticeNanos;
 
-    /** The follower has lost the end of its log, and has recovered when it has the entries up to here. */
+    /** The index up to which a follower with a log loss must acknowledge entries to have recovered. */
     private long recoverUpTo;
 
     private long catchUpTarget;
@@ -50,7 +56,7 @@ final class Progress {
         window = new AppendWindow(config);
     }
 
-    /** Starts anew at the beginning of a term; whether the peer is reachable is not a matter of terms. */
+    /** Resets the state for a new term. Reachability is independent of the term and is kept. */
     void begin(long next, long nowNanos) {
         matchIndex = 0;
         lastContactNanos = nowNanos;
@@ -68,7 +74,7 @@ final class Progress {
         probeFrom(next);
     }
 
-    /** The follower has forgotten part of what it acknowledged: only what it says from now on counts. */
+    /** Discards the follower's earlier acknowledgements because the follower has lost the tail of its log. */
     void forget(long lastIndex, long nowNanos) {
         begin(lastIndex + 1, nowNanos);
         recoverUpTo = lastIndex;
@@ -82,8 +88,8 @@ final class Progress {
     }
 
     /**
-     * Ongaro, 4.2.1: catching up goes in rounds, each of them up to where the log ended when it began. The follower has
-     * caught up when a round took less than an election timeout.
+     * Tracks the catch-up rounds of Ongaro, 4.2.1. Each round replicates the entries that the log had when the round
+     * began. The follower has caught up once a round takes less than an election timeout.
      */
     void noteCatchUp(long lastIndex, long timeoutNanos, long nowNanos) {
         if (matchIndex >= catchUpTarget) {

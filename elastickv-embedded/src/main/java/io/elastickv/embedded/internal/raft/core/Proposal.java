@@ -3,41 +3,44 @@ package io.elastickv.embedded.internal.raft.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of a proposal. Only {@link Accepted} has appended anything; every other outcome means for certain that
- * the command will never be applied. An accepted entry whose term ends before it is committed has an unknown outcome
- * until the entry at its index is applied: it is ours if the term is the one told here, and lost for good otherwise.
+ * The immediate result of a proposal. Only {@link Accepted} means that entries were appended. Every other result
+ * guarantees that the command will never be applied.
+ *
+ * <p>If the term ends before an accepted entry is committed, the outcome is unknown until the entry at that index is
+ * applied. The proposal succeeded if the applied entry has the term of the {@code Accepted} result. Otherwise the
+ * proposal is permanently lost.
  */
 public sealed interface Proposal {
 
     /**
-     * The entries are in the leader's log at {@code firstIndex} and following.
+     * The entries were appended to the leader's log.
      *
-     * @param firstIndex index of the first of them
-     * @param term the term of all of them
+     * @param firstIndex the index of the first entry
+     * @param term the term of all the entries
      */
     record Accepted(long firstIndex, long term) implements Proposal {}
 
     /**
-     * Not appended: this member does not lead.
+     * The proposal was rejected because this member is not the leader.
      *
-     * @param leaderHint the member believed to lead, or null
+     * @param leaderHint the presumed leader, or null if no leader is known
      */
     record NotLeader(@Nullable String leaderHint) implements Proposal {}
 
-    /** Not appended: too much is waiting to be committed. */
+    /** The proposal was rejected because too many entries are waiting to be committed. */
     record Overloaded() implements Proposal {}
 
     /**
-     * Not appended: leadership is being handed over.
+     * The proposal was rejected because a leadership transfer is in progress.
      *
-     * @param target the member that is to lead next
+     * @param target the member to which the leadership is being transferred
      */
     record TransferInProgress(String target) implements Proposal {}
 
     /**
-     * Not appended: a change of the members that is not possible now.
+     * The membership change was rejected because it is not currently possible.
      *
-     * @param reason why, for people
+     * @param reason a human-readable explanation
      */
     record Refused(String reason) implements Proposal {}
 }

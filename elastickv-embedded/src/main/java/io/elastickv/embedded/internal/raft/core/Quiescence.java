@@ -4,18 +4,19 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.Quiesce;
 
 /**
- * Whether a group has gone so long without anything to do that its heartbeats and election timers are off (ADR 0024).
- * The nodes' failure detector watches in their place, once for all groups. Only when something happens depends on this,
- * never what is decided.
+ * Tracks whether a group is quiescent. A quiescent group has been idle for so long that its heartbeats and election
+ * timers are suspended (ADR 0024). The node's failure detector monitors the peers instead, once for all groups.
+ * Quiescence affects only timing and never safety.
  */
 final class Quiescence {
 
     /**
-     * A leader says again after so many election timeouts that it is there: a replica may end while its node goes on.
+     * The number of election timeouts after which the leader announces the quiescence again. The renewal is needed
+     * because a replica can stop while its node keeps running, which the failure detector does not notice.
      */
     static final int RENEWAL_TIMEOUTS = 5;
 
-    /** A follower waits for that for so many. */
+    /** The number of election timeouts for which a follower waits for a renewal. */
     static final int PATIENCE_TIMEOUTS = RENEWAL_TIMEOUTS + 2;
 
     private final CoreState s;
@@ -37,12 +38,15 @@ final class Quiescence {
         return quiescent;
     }
 
-    /** When the leader has to renew it, or the follower ends it. */
+    /** Returns the time at which the leader must renew the quiescence, or at which a follower ends it. */
     long untilNanos() {
         return untilNanos;
     }
 
-    /** Whether a leader may begin: nobody has used the group for a timeout, and every member has everything. */
+    /**
+     * Returns whether the leader may make the group quiescent. The group must have been unused for an election timeout,
+     * and every member must have the whole log.
+     */
     boolean mayBegin() {
         return allowed
                 && s.nowNanos - usedNanos >= s.config.electionTimeoutNanos()
@@ -60,10 +64,10 @@ final class Quiescence {
                 && !s.loss.isLost();
     }
 
-    /** Begins or renews it, as the leader. */
+    /** Starts or renews the quiescence on the leader, and notifies the followers. */
     void announce() {
         quiescent = true;
-        // On a full period of the clock, so that the renewals of a node's groups share a frame.
+        // Align the renewal to a multiple of the period, so that the renewals of all groups on this node share a frame.
         long period = RENEWAL_TIMEOUTS * s.config.electionTimeoutNanos();
         untilNanos = s.nowNanos + period - Math.floorMod(s.nowNanos, period);
         for (int i = 0; i < s.members.count(); i++) {
@@ -73,7 +77,11 @@ final class Quiescence {
         }
     }
 
-    /** Begins or renews it, as a follower whose leader has announced it; false if something is left to do here. */
+    /**
+     * Starts or renews the quiescence on a follower after the leader's announcement.
+     *
+     * @return false if this member still has work to do and cannot become quiescent
+     */
     boolean follow(Quiesce m) {
         if (!isSettled() || m.commitIndex() != s.commitIndex) {
             return false;
@@ -83,12 +91,20 @@ final class Quiescence {
         return true;
     }
 
-    /** Wakes another member by an answer that acknowledges nothing. Its term deposes a leader of the past. */
+    /**
+     * Wakes another member by sending it an append response that acknowledges no entries. The term in the response also
+     * makes a stale leader step down.
+     */
     void wake(String member) {
         s.out.send(member, new AppendResponse(s.election.term(), 0, true, 0, 0, 0, 0, 0));
     }
 
-    /** The group is in use; whether it was quiescent until now. Silence counts from now on then. */
+    /**
+     * Records that the group is in use and ends any quiescence. After a quiescence, the followers' response timeouts
+     * are measured from the current time.
+     *
+     * @return whether the group was quiescent
+     */
     boolean end() {
         usedNanos = s.nowNanos;
         if (!quiescent) {

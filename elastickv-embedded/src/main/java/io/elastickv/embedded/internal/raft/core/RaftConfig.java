@@ -6,19 +6,23 @@ import org.jspecify.annotations.Nullable;
  * The settings of one group member.
  *
  * @param self this member's name
- * @param electionTimeoutNanos a follower that hears nothing for one to two times this long asks for an election
- * @param heartbeatIntervalNanos a leader says something to each follower at least this often
- * @param maxEntriesPerAppend entries in one append message, at most
- * @param maxBytesPerAppend bytes of entries in one append message, at most; one entry always goes
- * @param maxInFlightAppends append messages with entries that wait for their acknowledgement, per follower
- * @param maxInFlightBytes bytes of entries that wait for their acknowledgement, per follower; one message always goes
- * @param maxUncommittedEntries entries of its own term a leader holds uncommitted before it refuses more
- * @param maxUncommittedBytes the same in bytes; one batch is always accepted when nothing is uncommitted, and small
- *     ones may have an eighth more. Nor does a leader accept more while so much, beside what it keeps in memory anyway,
- *     waits for its own disk
- * @param maxCachedEntryBytes entries kept in memory; more while they are not yet durable and committed
- * @param preferredLeader the member that campaigns first after a start of the whole group, or null
- * @param leases whether, and for how long, leaders read without asking
+ * @param electionTimeoutNanos the minimum election timeout. A follower campaigns if it has no contact with a leader for
+ *     a random time between one and two times this value.
+ * @param heartbeatIntervalNanos the maximum time between two messages from the leader to a follower
+ * @param maxEntriesPerAppend the maximum number of entries in one append request
+ * @param maxBytesPerAppend the maximum size of the entries in one append request; a single larger entry is still sent
+ * @param maxInFlightAppends the maximum number of unacknowledged append requests with entries, per follower
+ * @param maxInFlightBytes the maximum size of the unacknowledged entries per follower; one request is always allowed
+ * @param maxUncommittedEntries the number of uncommitted entries of the current term above which the leader rejects
+ *     proposals
+ * @param maxUncommittedBytes the size of the uncommitted entries of the current term above which the leader rejects
+ *     proposals. Small proposals may exceed the limit by an eighth, and the limit does not apply if no entry is
+ *     uncommitted. The leader also rejects proposals if the entries that wait for its own disk make the cache exceed
+ *     {@code maxCachedEntryBytes} by this amount.
+ * @param maxCachedEntryBytes the size of the entry cache. The cache grows beyond this size while entries are not yet
+ *     both durable and committed.
+ * @param preferredLeader the member that campaigns first when the whole group starts, or null
+ * @param leases the durations of leader leases, or {@link LeaseTimes#NONE} to disable them
  * @param maxSmallAppendBytes the size of the largest append that uses the fast connection instead of the bulk
  *     connection
  */
@@ -42,7 +46,7 @@ public record RaftConfig(
      */
     public static final int MAX_SMALL_APPEND_BYTES = 31 << 10;
 
-    /** Rejects contradictions, naming field and value. */
+    /** Validates the settings. */
     public RaftConfig {
         atLeastOne("heartbeatIntervalNanos", heartbeatIntervalNanos);
         if (electionTimeoutNanos / 2 < heartbeatIntervalNanos) {
@@ -58,7 +62,7 @@ public record RaftConfig(
         atLeastOne("maxCachedEntryBytes", maxCachedEntryBytes);
     }
 
-    /** Without leases. */
+    /** Creates settings without leader leases. */
     public RaftConfig(
             String self,
             long electionTimeoutNanos,
@@ -87,7 +91,7 @@ public record RaftConfig(
                 MAX_SMALL_APPEND_BYTES);
     }
 
-    /** The same with {@code newLeases}. */
+    /** Returns a copy with different leader lease durations. */
     public RaftConfig withLeases(LeaseTimes newLeases) {
         return with(newLeases, maxSmallAppendBytes);
     }
@@ -114,7 +118,10 @@ public record RaftConfig(
                 newMaxSmallAppendBytes);
     }
 
-    /** Settings for a local network: election timeout 1 s, heartbeats every 100 ms, windows of a few megabytes. */
+    /**
+     * Returns settings for a local network, with an election timeout of 1 s, a heartbeat interval of 100 ms, and append
+     * windows of a few megabytes.
+     */
     public static RaftConfig of(String self) {
         return new RaftConfig(
                 self, 1_000_000_000L, 100_000_000L, 4_096, 1 << 20, 64, 8L << 20, 65_536, 64L << 20, 16L << 20, null);

@@ -11,29 +11,39 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consensus of one Raft group member: events in, {@link Effects} out.
+ * The Raft state machine of one group member. The core consumes events and produces {@link Effects}.
  *
- * <p>The host calls the event methods, then {@link #takeEffects()} once per iteration of its loop, and carries the
- * effects out. Events only note what is to be done; messages are built when the effects are taken, so that everything
- * an iteration brought leaves in one message per peer. Given the same configuration, restored state, events and random
- * generator, a core always produces the same effects.
+ * <p>The host, which is the code that drives the core, calls the event methods. Once per event-loop iteration, the host
+ * calls {@link #takeEffects()} and executes the effects. The event methods only record the pending work. Messages are
+ * built when the effects are taken, so that the work of a whole iteration is batched for each peer. The core is
+ * deterministic: the same settings, restored state, events and random generator always produce the same effects.
  *
- * <p>What it adds to basic Raft (Ongaro, chapter 3): pre-vote (9.6), voters that hold on to a live leader (4.2.3),
- * check-quorum (6.2), a no-op in each term and reads in confirmed rounds (6.4) or, if configured, under a lease
- * (6.4.1), leadership transfer (3.10), pipelined appends and a leader that writes its disk while its followers write
- * theirs (10.2), changes of the members one at a time (chapter 4), log compaction and snapshots that the follower
- * fetches (chapter 5).
+ * <p>The core extends basic Raft (Ongaro, chapter 3) with these features:
  *
- * <p>Durability is never assumed: votes and acknowledgements count only what {@link #durable} and
- * {@link #hardStateDurable} have reported. A breach of Raft's invariants, which only a lost disk or a bug can cause,
- * throws {@link IllegalStateException}; from then on every event does, and the host stops the replica.
+ * <ul>
+ *   <li>pre-vote (9.6), and voters that refuse to depose a live leader (4.2.3)
+ *   <li>check-quorum (6.2)
+ *   <li>a no-op entry in each term, ReadIndex reads (6.4), and optional leader leases (6.4.1)
+ *   <li>leadership transfer (3.10)
+ *   <li>pipelined appends, and a leader that writes to its disk in parallel with its followers (10.2)
+ *   <li>single-member configuration changes (chapter 4)
+ *   <li>log compaction, and snapshots that the follower fetches (chapter 5)
+ * </ul>
  *
- * <p>This class takes the events apart; what is decided is in {@link Elections}, {@link Leader} with
- * {@link Replication}, and {@link Follower}. Not thread-safe: one thread at a time.
+ * <p>The core never assumes that a write is durable. Votes and acknowledgements count only after {@link #durable} or
+ * {@link #hardStateDurable} has reported the write. If a Raft invariant is violated, which only data loss on disk or a
+ * bug can cause, the core throws {@link IllegalStateException}. Every later event then throws too, and the host must
+ * stop the replica.
+ *
+ * <p>This class only dispatches the events. The decisions are made in {@link Elections}, {@link Leader},
+ * {@link Replication} and {@link Follower}. This class is not thread-safe.
  */
 public final class RaftCore {
 
-    /** Stay in memory beyond need: a new leader finds there what its followers lack. */
+    /**
+     * The number of unneeded entries that stay cached, so that a new leader can send recent entries to lagging
+     * followers without a disk read.
+     */
     static final int SPARE_ENTRIES = 256;
 
     private final CoreState s;
@@ -46,21 +56,22 @@ public final class RaftCore {
     private final MessageDispatch messages;
 
     private Effects handedOut = new Effects();
-    /** Whether a pause was made allowance for, and no other member was heard since. */
-    private boolean pauseForgiven;
+    /** Whether the timers were extended for a process pause and no message from another member has arrived since. */
+    private boolean pauseCompensated;
 
-    private long toldCommitIndex;
-    private Role toldRole = Role.FOLLOWER;
-    private long toldTerm;
-    private @Nullable String toldLeader;
+    private long reportedCommitIndex;
+    private Role reportedRole = Role.FOLLOWER;
+    private long reportedTerm;
+    private @Nullable String reportedLeader;
 
     /**
-     * Starts a member from what its disk holds.
+     * Creates a member from the state on its disk.
      *
-     * @param nowNanos monotonic clock, as in {@link #tick}
-     * @param wallMillis wall clock, as in {@link #tick}
-     * @param random for election timeouts and identifiers; must not repeat itself across restarts
-     * @throws IllegalArgumentException if {@code restored} contradicts itself
+     * @param nowNanos the monotonic time, as in {@link #tick}
+     * @param wallMillis the wall-clock time, as in {@link #tick}
+     * @param random the source of election timeouts and request identifiers; its sequence must differ after each
+     *     restart
+     * @throws IllegalArgumentException if {@code restored} is inconsistent
      */
     public RaftCore(RaftConfig config, RestoredState restored, long nowNanos, long wallMillis, RandomGenerator random) {
         this(config, restored, nowNanos, wallMillis, random, Rules.RAFT);
@@ -81,13 +92,13 @@ public final class RaftCore {
         elections = new Elections(s, follower, leader, snapshotNeed, lostMemory);
         quiescence = new Quiescence(s);
         messages = new MessageDispatch(s, follower, leader, elections, snapshotNeed, lostMemory, quiescence);
-        toldTerm = restored.hardState().term();
+        reportedTerm = restored.hardState().term();
         if (s.mayHavePromised()) {
-            s.promise.forgotten(toldTerm, nowNanos + config.leases().longestNanos());
+            s.promise.forgotten(reportedTerm, nowNanos + config.leases().longestNanos());
         }
         if (s.log.lastTerm() > s.election.term()) {
-            // Whoever stored an entry of a term has been in that term; it may have voted in it, so it must not vote
-            // in it again, nor listen to older leaders.
+            // A member that stored an entry of a term has been in that term and may have voted in it. The member must
+            // therefore not vote again in that term, and must reject leaders of earlier terms.
             s.election.enterTerm(s.log.lastTerm());
             s.election.vote(config.self());
             s.out.setPersist(s.election.hardState());
@@ -97,11 +108,12 @@ public final class RaftCore {
     // ------------------------------------------------------------------------------------------------ events
 
     /**
-     * Advances the clock; to be called before the other events of a loop iteration, and at least every half heartbeat
-     * interval or at {@link #nextDeadlineNanos()}.
+     * Advances the clock. The host must call this method before the other events of an event-loop iteration. The host
+     * must also call it at least twice per heartbeat interval, or else at {@link #nextDeadlineNanos()}.
      *
-     * @param nowNanos monotonic clock; a value before the last one is ignored
-     * @param wallMillis wall clock, milliseconds since 1970; only handed on with read points
+     * @param nowNanos the monotonic time; a value that is earlier than the previous value is ignored
+     * @param wallMillis the wall-clock time in milliseconds since the epoch, which the core only passes on, mainly with
+     *     read indexes
      */
     public void tick(long nowNanos, long wallMillis) {
         s.checkUsable();
@@ -117,13 +129,13 @@ public final class RaftCore {
         }
         long late = gap <= s.config.heartbeatIntervalNanos() ? 0 : Math.min(gap, nowNanos - nextDeadlineNanos());
         s.nowNanos = nowNanos;
-        if (late > s.config.heartbeatIntervalNanos() && !pauseForgiven) {
-            // This process stood still past a deadline, so it cannot tell who else was silent: what others said in
-            // that time is still to be handed in. If nothing was, until it is late again, they were silent indeed: a
-            // process that is always late must not wait for ever.
-            pauseForgiven = true;
-            s.election.forgivePause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
-            s.replication.forgivePause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
+        if (late > s.config.heartbeatIntervalNanos() && !pauseCompensated) {
+            // This process was paused past a deadline. Messages from that period may still be queued, so the silence of
+            // the peers proves nothing and the timers are extended. They are not extended again until a message has
+            // arrived, because a process that is always late would otherwise never time out.
+            pauseCompensated = true;
+            s.election.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
+            s.replication.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
         }
         String known = s.election.leader();
         s.reads.expire(nowNanos, known, s.out);
@@ -159,28 +171,35 @@ public final class RaftCore {
     }
 
     /**
-     * Lets the group become {@linkplain #isQuiescent quiescent} when this member leads it; all members must know how.
+     * Allows the group to become {@linkplain #isQuiescent quiescent} while this member is the leader. The host may call
+     * this method only if all members support quiescence.
      */
     public void allowQuiescence() {
         quiescence.allow();
     }
 
     /**
-     * Has a term that may lack committed entries of earlier ones, after a loss was accepted, begin with a command in
-     * the place of its no-op: so the state machine hears of the loss before anything else (ADR 0033).
+     * Sets the command that marks an accepted data loss in the log. If a new leader may lack committed entries of
+     * earlier terms, its term starts with this command instead of a no-op. The state machine therefore learns of the
+     * loss before it applies any later command (ADR 0033).
      *
-     * @param marker makes the command from the wall clock; empty if not all members would understand it
+     * @param marker creates the command from the wall-clock time, or returns an empty value if not all members support
+     *     the command
      */
     public void markLosses(LongFunction<Optional<byte[]>> marker) {
         leader.markLosses(marker);
     }
 
-    /** The group is in use: heartbeats and election timers run for an election timeout at least. Events imply it. */
+    /**
+     * Marks the group as in use, so that heartbeats and election timers run for at least one election timeout.
+     * Proposals, reads and most messages do this implicitly.
+     */
     public void wake() {
         if (quiescence.end() && !s.election.isLeader()) {
-            // Silence was agreed on, so it is no reason to help in deposing the leader.
+            // The leader's silence was intended, so it must not count toward the election timeout.
             s.election.heardFromLeader(s.nowNanos);
-            // The leader is to send heartbeats; should it be gone, the others' timers must run as well as this one.
+            // Wake the leader so that it sends heartbeats. Wake the other followers too, because their election timers
+            // must run if the leader has failed.
             for (int i = 0; i < s.members.count(); i++) {
                 if (i != s.members.self()) {
                     quiescence.wake(s.members.name(i));
@@ -190,8 +209,9 @@ public final class RaftCore {
     }
 
     /**
-     * Campaigns now if there is no leader: for the first formation of a group. Starts with a pre-vote. Without effect
-     * on a member that must not be elected: a learner, one without its state or memory.
+     * Starts a pre-vote immediately, so that a newly formed group need not wait for an election timeout. This method
+     * has no effect on the leader, or on a member that must not be elected, such as a learner or a member that has lost
+     * its state or the tail of its log.
      */
     public void campaign() {
         s.checkUsable();
@@ -200,11 +220,12 @@ public final class RaftCore {
     }
 
     /**
-     * Leads at once, without an election, the first term of a group that was split off: each member begins in that term
-     * with its vote for this one, so nobody else can be elected in it (ADR 0017). The host vouches that this is not
-     * called again in a later incarnation of this member, which might have forgotten what it proposed.
+     * Becomes the leader, without an election, for the first term of a group that a split has created. Every member of
+     * such a group starts in that term with a vote for the same member, so no other member can be elected in it (ADR
+     * 0017). The host must not call this method after this member has restarted, because the member may have lost
+     * entries that it proposed in that term.
      *
-     * @return false, without effect, if the term was not given to this member, or is over
+     * @return true on success, or false if the term was assigned to another member or has ended
      */
     public boolean leadAtBirth() {
         s.checkUsable();
@@ -212,20 +233,22 @@ public final class RaftCore {
     }
 
     /**
-     * Tells the member that leads the first term of a group that was split off that this one is there now: what was
-     * sent to it before has reached nobody. Without effect if that term is over, or another member is known to lead.
+     * Notifies the first leader of a group that a split has created that this member exists, because the leader's
+     * earlier messages to this member were dropped. This method has no effect if the first term has ended or a leader
+     * is already known.
      */
     public void greetAtBirth() {
         s.checkUsable();
         String first = s.election.votedFor();
-        if (first != null && !first.equals(s.config.self()) && s.isAtBirth()) {
+        if (first != null && !first.equals(s.config.self()) && s.isFreshlySplit()) {
             follower.greet(first);
         }
     }
 
     /**
-     * Takes a message of the member named {@code from}. Requests are answered whoever they come from, since a member
-     * may not have heard yet of the configuration that others live in (Ongaro, 4.1); answers count only from members.
+     * Handles a message from the member named {@code from}. Requests are accepted from any sender, because this member
+     * may not have received the configuration that includes the sender (Ongaro, 4.1). Votes and acknowledgements count
+     * only if the sender is in the current configuration.
      */
     public void step(String from, RaftMessage message) {
         s.checkUsable();
@@ -234,7 +257,7 @@ public final class RaftCore {
             if (sender == s.members.self()) {
                 return;
             }
-            pauseForgiven = false;
+            pauseCompensated = false;
             s.replication.peer(sender).reachable = true;
         } else if (MessageDispatch.onlyFromMembers(message) || from.equals(s.config.self())) {
             return;
@@ -242,7 +265,7 @@ public final class RaftCore {
         if (message instanceof Quiesce m && messages.follows(from, m) && follower.agrees() && quiescence.follow(m)) {
             return;
         }
-        // Heartbeats are answered in an idle group, too.
+        // An idle group also receives heartbeat responses, so they do not count as activity.
         if (quiescence.isQuiescent() || !(message instanceof AppendResponse)) {
             wake();
         }
@@ -250,9 +273,9 @@ public final class RaftCore {
     }
 
     /**
-     * Proposes commands for the log, all or none.
+     * Proposes commands for the log. Either all commands are accepted or none.
      *
-     * @param payloads at least one; the arrays are given away, the list is not kept
+     * @param payloads one or more commands. The core takes ownership of the arrays but does not retain the list.
      */
     public Proposal propose(List<byte[]> payloads) {
         s.checkUsable();
@@ -264,8 +287,9 @@ public final class RaftCore {
     }
 
     /**
-     * Changes the group by one member (Ongaro, chapter 4). The new configuration is in effect on this leader at once;
-     * the change is decided when the entry is committed, and undone if another leader replaces it.
+     * Proposes a single-member configuration change (Ongaro, chapter 4). The new configuration takes effect on this
+     * leader immediately. The change becomes final when its entry is committed, and it is reverted if another leader
+     * overwrites the entry.
      *
      * @return {@link Proposal.Accepted}, {@link Proposal.NotLeader}, {@link Proposal.TransferInProgress} or
      *     {@link Proposal.Refused}
@@ -277,8 +301,8 @@ public final class RaftCore {
     }
 
     /**
-     * The host has a durable checkpoint of the state at {@code index} and gives up the log up to there: the first index
-     * becomes the one after. Without effect if the log is shorter already.
+     * Discards the log up to and including {@code index}. The host must have a durable checkpoint at that index. This
+     * method has no effect if those entries have already been discarded.
      *
      * @throws IllegalArgumentException if {@code index} has not been applied
      */
@@ -294,20 +318,21 @@ public final class RaftCore {
     }
 
     /**
-     * Whether a snapshot at {@code index} may be installed: it takes nothing back, and leaves no gap before the log. To
-     * be asked right before the state machine is replaced, in the same turn as {@link #snapshotInstalled}.
+     * Returns whether a snapshot at {@code index} may be installed. The snapshot must be newer than the applied state
+     * and must not leave a gap before the log. The host must call this method immediately before it replaces the state
+     * machine's state, with no other event before {@link #snapshotInstalled}.
      */
     public boolean acceptsSnapshot(long index) {
         return s.rules.acceptsSnapshot(index, s.appliedIndex) && index >= s.log.firstIndex() - 1;
     }
 
     /**
-     * The state machine is that of a snapshot now, and the snapshot is durable. If the log has the entry at
-     * {@code index} with {@code term} what follows it stays; otherwise all of it goes.
+     * Reports that a durable snapshot has replaced the state machine's state. If the log contains the entry with the
+     * given index and term, the later entries are kept. Otherwise the whole log is discarded.
      *
-     * @param index the last entry in the snapshot; {@link #acceptsSnapshot} holds for it
-     * @param term the term of that entry
-     * @param configuration the members as of that entry
+     * @param index the index of the snapshot's last entry, for which {@link #acceptsSnapshot} must be true
+     * @param term the term of the snapshot's last entry
+     * @param configuration the configuration as of the snapshot's last entry
      */
     public void snapshotInstalled(long index, long term, Configuration configuration) {
         s.checkUsable();
@@ -318,17 +343,19 @@ public final class RaftCore {
         wake();
         long known = s.log.termAt(index);
         if (known != term && known != RaftLog.NO_TERM && index <= s.commitIndex) {
-            throw s.broken(
-                    "a snapshot has term " + term + " at committed index " + index + ", this member has " + known);
+            throw s.broken("a snapshot has term " + term + " at committed index " + index
+                    + ", but this member has term " + known);
         }
         if (term > s.election.term()) {
-            elections.becomeFollower(term, null); // as at a start: who has an entry of a term is in that term
+            // As at startup, having an entry of a term implies being in that term.
+            elections.becomeFollower(term, null);
         }
         boolean suffixKept = index <= s.log.lastIndex() && s.rules.keepsSuffix(known == term);
         if (s.election.isLeader() && suffixKept) {
             leader.snapshotCommits(index);
         } else if (s.election.role() != Role.FOLLOWER) {
-            // What it stood for election with is gone, or was deposed without knowing it.
+            // Either the log with which this member campaigned is discarded, or the member has been deposed without
+            // noticing.
             elections.becomeFollower(s.election.term(), null);
         }
         s.installSnapshot(index, term, configuration, suffixKept);
@@ -338,7 +365,8 @@ public final class RaftCore {
     }
 
     /**
-     * The snapshot asked for could not be had, or came too late; asked for again after a heartbeat interval if need be.
+     * Reports that the requested snapshot could not be fetched or has become obsolete. If a snapshot is still needed,
+     * the core requests it again after a heartbeat interval.
      */
     public void snapshotFailed() {
         s.checkUsable();
@@ -346,10 +374,10 @@ public final class RaftCore {
     }
 
     /**
-     * Asks for a linearizable read point, in any role. Ends in exactly one {@link Effects.ReadReady} or
-     * {@link Effects.ReadFailed}, at the latest one election timeout from now.
+     * Requests a read index for a linearizable read. The member may be in any role. Each request results in exactly one
+     * {@link Effects.ReadReady} or {@link Effects.ReadFailed} within one election timeout.
      *
-     * @param context returned with the end; the caller's business
+     * @param context a value of the caller's choice, which is returned with the result
      */
     public void read(long context) {
         s.checkUsable();
@@ -366,11 +394,11 @@ public final class RaftCore {
     }
 
     /**
-     * Hands leadership to {@code to} (Ongaro, 3.10): stops accepting proposals, brings it up to date, lets it campaign.
-     * After one election timeout without success proposals are accepted again. Without effect on a member that does not
-     * lead, and towards itself.
+     * Transfers the leadership to {@code to} (Ongaro, 3.10). The leader stops accepting proposals, brings the target up
+     * to date, and instructs the target to campaign. If the transfer has not succeeded after one election timeout, the
+     * leader accepts proposals again. This method has no effect if this member is not the leader or is the target.
      *
-     * @throws IllegalArgumentException if {@code to} is no voter
+     * @throws IllegalArgumentException if {@code to} is not a voter
      */
     public void transferLeadership(String to) {
         s.checkUsable();
@@ -385,9 +413,9 @@ public final class RaftCore {
     }
 
     /**
-     * The log is durable up to {@code index}, whose entry has {@code term}. A notice about an entry that has been
-     * replaced since is ignored. The host tells only of entries whose preceding {@link Effects#persist()} is durable
-     * too.
+     * Reports that the log is durable up to the entry with the given index and term. The report is ignored if that
+     * entry has since been replaced. The host may report an entry only if the preceding {@link Effects#persist()} is
+     * durable too.
      */
     public void durable(long index, long term) {
         s.checkUsable();
@@ -402,7 +430,7 @@ public final class RaftCore {
         }
     }
 
-    /** The term and vote of an {@link Effects#persist()} are durable. */
+    /** Reports that the term and vote from {@link Effects#persist()} are durable. */
     public void hardStateDurable(HardState state) {
         s.checkUsable();
         s.durableTerm = Math.max(s.durableTerm, state.term());
@@ -416,7 +444,7 @@ public final class RaftCore {
         }
     }
 
-    /** The state machine has applied everything up to {@code index}. */
+    /** Reports that the state machine has applied the log up to {@code index}. */
     public void applied(long index) {
         s.checkUsable();
         if (index > s.commitIndex) {
@@ -424,19 +452,19 @@ public final class RaftCore {
         }
         if (index > s.appliedIndex) {
             s.appliedIndex = index;
-            // Entries that stay for longer are copied by every collection of the young generation.
+            // Evict entries early, because every young-generation collection copies the entries that are still cached.
             long unneeded = s.election.isLeader() ? Math.min(index, s.replication.replicatedIndex()) : index;
             s.log.evictUpTo(unneeded - SPARE_ENTRIES);
         }
     }
 
     /**
-     * Answers an {@link Effects.LogRead}.
+     * Delivers the result of an {@link Effects.LogRead}.
      *
-     * @param peer that of the request
-     * @param fromIndex that of the request
-     * @param entries what was read, without gaps from {@code fromIndex}; empty if it could not be read, which makes the
-     *     core ask again after a heartbeat interval
+     * @param peer the peer from the request
+     * @param fromIndex the first index from the request
+     * @param entries consecutive entries that start at {@code fromIndex}. An empty list reports a failed read, which
+     *     the core retries after a heartbeat interval.
      */
     public void logRead(String peer, long fromIndex, List<LogEntry> entries) {
         s.checkUsable();
@@ -462,8 +490,9 @@ public final class RaftCore {
     }
 
     /**
-     * A hint of the node's failure detector. Safety does not depend on it: a follower whose leader is gone campaigns at
-     * once, a leader does not count a peer that is gone, nor stream to it. A message of the peer withdraws the hint.
+     * Delivers a hint from the node's failure detector. A follower whose leader is unreachable campaigns without
+     * waiting for the election timeout. A leader neither sends entries to an unreachable peer nor counts that peer as
+     * active. Any message from the peer marks it as reachable again. Safety does not depend on these hints.
      */
     public void peerReachable(String peer, boolean reachable) {
         s.checkUsable();
@@ -483,35 +512,36 @@ public final class RaftCore {
             }
             s.workPending = true;
         } else if (!reachable && peer.equals(s.election.leader())) {
-            // A random moment, so that the survivors do not all campaign at the same instant.
-            s.election.hurry(s.nowNanos, s.config.heartbeatIntervalNanos());
+            // The delay is random so that the remaining members do not all campaign at the same time.
+            s.election.shortenTimer(s.nowNanos, s.config.heartbeatIntervalNanos());
         }
     }
 
     // ------------------------------------------------------------------------------------------------ effects
 
-    /** Whether {@link #takeEffects()} has anything to give. */
+    /** Returns whether {@link #takeEffects()} may produce any effects. */
     public boolean hasEffects() {
-        return s.workPending || !s.out.isEmpty() || s.commitIndex != toldCommitIndex || roleChanged();
+        return s.workPending || !s.out.isEmpty() || s.commitIndex != reportedCommitIndex || roleChanged();
     }
 
-    /** This replica's id as a member of its group. */
+    /** Returns this replica's member ID. */
     public String self() {
         return s.config.self();
     }
 
     private boolean roleChanged() {
-        return s.election.role() != toldRole
-                || s.election.term() != toldTerm
-                || !Objects.equals(s.election.leader(), toldLeader);
+        return s.election.role() != reportedRole
+                || s.election.term() != reportedTerm
+                || !Objects.equals(s.election.leader(), reportedLeader);
     }
 
     /**
-     * As {@link #takeEffects()}, and lets leases decide: reads are answered under one, and one is granted to the
-     * leader. Without {@linkplain RaftConfig#leases() leases} there is no difference.
+     * Takes the effects like {@link #takeEffects()}, and also uses leader leases. A leader may answer reads under its
+     * lease, and a follower may grant a lease. If {@linkplain RaftConfig#leases() leader leases} are disabled, the two
+     * methods are equivalent.
      *
-     * @param nowNanos the clock of {@link #tick}, read after the last event was handed in: with an older reading a
-     *     lease that is over would seem to last
+     * @param nowNanos a reading of the clock of {@link #tick} that was taken after the last event. An older reading
+     *     could make an expired lease appear valid.
      */
     public Effects takeEffects(long nowNanos) {
         s.readNanos = nowNanos - s.nowNanos > 0 ? nowNanos : s.nowNanos;
@@ -524,9 +554,9 @@ public final class RaftCore {
     }
 
     /**
-     * Everything to be done since the last call, in one go.
+     * Returns all effects that have accumulated since the last call.
      *
-     * @return valid until the second next call; see {@link Effects}
+     * @return the effects, which stay valid until the call after the next one; see {@link Effects}
      */
     public Effects takeEffects() {
         s.checkUsable();
@@ -542,12 +572,12 @@ public final class RaftCore {
             }
         }
         boolean changed = roleChanged();
-        toldRole = s.election.role();
-        toldTerm = s.election.term();
-        toldLeader = s.election.leader();
-        toldCommitIndex = s.commitIndex;
+        reportedRole = s.election.role();
+        reportedTerm = s.election.term();
+        reportedLeader = s.election.leader();
+        reportedCommitIndex = s.commitIndex;
         Effects taken = s.out;
-        taken.conclude(s.commitIndex, changed, toldRole, toldTerm, toldLeader);
+        taken.conclude(s.commitIndex, changed, reportedRole, reportedTerm, reportedLeader);
         s.out = handedOut;
         s.out.clear();
         handedOut = taken;
@@ -557,55 +587,58 @@ public final class RaftCore {
     // ------------------------------------------------------------------------------------------------ views
 
     /**
-     * Whether the group is idle, and this member neither sends nor expects heartbeats. It needs no {@link #tick} then
-     * until {@link #nextDeadlineNanos()}, except for one before the next event.
+     * Returns whether the group is quiescent, so that this member neither sends nor expects heartbeats. A quiescent
+     * member needs a {@link #tick} only at {@link #nextDeadlineNanos()} and before the next event.
      */
     public boolean isQuiescent() {
         return quiescence.isQuiescent();
     }
 
-    /** Whether {@link #progress()} says how the followers are now, and not how they were before a quiescence. */
+    /**
+     * Returns whether {@link #progress()} is up to date. On a leader, the progress is stale during a quiescence and
+     * until the followers have responded afterwards.
+     */
     public boolean isProgressCurrent() {
         return !s.election.isLeader() || (!isQuiescent() && !s.replication.awaitsContact(s.nowNanos));
     }
 
-    /** This member's role. */
+    /** Returns this member's role. */
     public Role role() {
         return s.election.role();
     }
 
-    /** This member's term. */
+    /** Returns this member's term. */
     public long term() {
         return s.election.term();
     }
 
-    /** The leader of this term, as far as this member knows, or null. */
+    /** Returns the leader of the current term, or null if this member knows no leader. */
     public @Nullable String leader() {
         return s.election.leader();
     }
 
-    /** Everything up to here is committed. Never goes down. */
+    /** Returns the index up to which the log is committed. The value never decreases. */
     public long commitIndex() {
         return s.commitIndex;
     }
 
-    /** The members in effect: those of the newest configuration in the log, committed or not. */
+    /** Returns the configuration in effect, which is the newest configuration in the log, whether committed or not. */
     public Configuration configuration() {
         return s.members.configuration();
     }
 
     /**
-     * Index of the entry that set {@link #configuration()}; it is committed when {@link #commitIndex()} is there. At
-     * most {@code firstIndex() - 1} if the entry is no longer in the log.
+     * Returns the index of the entry that set {@link #configuration()}. The configuration is committed once
+     * {@link #commitIndex()} reaches this index. If the entry has been compacted, returns {@code firstIndex() - 1}.
      */
     public long configurationIndex() {
         return Math.max(s.configurations.latestIndex(), s.log.firstIndex() - 1);
     }
 
     /**
-     * The members as of a committed entry, for a checkpoint there.
+     * Returns the configuration as of a committed entry, for use in a checkpoint at that entry.
      *
-     * @param index from {@code firstIndex() - 1} to {@link #commitIndex()}
+     * @param index an index from {@code firstIndex() - 1} to {@link #commitIndex()}
      */
     public Configuration configurationAt(long index) {
         if (index < s.log.firstIndex() - 1 || index > s.commitIndex) {
@@ -615,54 +648,60 @@ public final class RaftCore {
         return s.configurations.at(index);
     }
 
-    /** Index of the first entry in the log; one past the last if there is none. */
+    /** Returns the index of the first entry in the log, or {@code lastIndex() + 1} if the log is empty. */
     public long firstIndex() {
         return s.log.firstIndex();
     }
 
     /**
-     * Whether the state of before the log's first entry is missing: nothing can be applied before a snapshot is
-     * installed.
+     * Returns whether the state that precedes the log's first entry is missing. If so, no entry can be applied until a
+     * snapshot is installed.
      */
     public boolean stateLost() {
         return s.stateLost();
     }
 
     /**
-     * Whether this member still has to recover what it may have acknowledged before it lost its memory. The host keeps
-     * this in mind across restarts: a member that is restarted while it is true starts with
-     * {@link RestoredState#memoryLost()} again.
+     * Returns whether this member has yet to recover acknowledged entries that it may have lost from the tail of its
+     * log. The host must persist this condition. If the member restarts while the result is true,
+     * {@link RestoredState#memoryLost()} must be true again.
      */
     public boolean memoryLost() {
         return lostMemory.isLost();
     }
 
-    /** Index of the last entry, durable or not. */
+    /** Returns the index of the last entry, whether durable or not. */
     public long lastIndex() {
         return s.log.lastIndex();
     }
 
-    /** Up to here what is committed may be read from this member's log on the disk; what follows may be old there. */
+    /**
+     * Returns the index up to which committed entries may be read from this member's log on disk. Beyond this index,
+     * the disk may still hold entries that are being overwritten.
+     */
     public long readableIndex() {
         return s.rules.readable(s.log.durableIndex(), s.log.lastIndex());
     }
 
-    /** What {@link #applied} told last. */
+    /** Returns the index up to which the state machine has applied the log. */
     public long appliedIndex() {
         return s.appliedIndex;
     }
 
-    /** The term of the entry at {@code index}, or -1 if the log has no such entry. */
+    /** Returns the term of the entry at {@code index}, or -1 if the log has no such entry. */
     public long termAt(long index) {
         return s.log.termAt(index);
     }
 
-    /** The member leadership is being handed to, or null. */
+    /** Returns the target of the leadership transfer in progress, or null if there is none. */
     public @Nullable String transferTarget() {
         return leader.transferTarget();
     }
 
-    /** Where the followers and learners are; empty on a member that does not lead. For status, not for the hot path. */
+    /**
+     * Returns the progress of all followers and learners, or an empty list if this member is not the leader. This
+     * method allocates, so it is meant for status reports and not for the hot path.
+     */
     public List<PeerProgress> progress() {
         List<PeerProgress> list = new ArrayList<>();
         if (s.election.isLeader()) {
@@ -677,7 +716,7 @@ public final class RaftCore {
         return list;
     }
 
-    /** When {@link #tick} has something to do next, on the clock it is given. */
+    /** Returns the time at which {@link #tick} next has work to do, on the clock that is passed to {@code tick}. */
     public long nextDeadlineNanos() {
         if (quiescence.isQuiescent()) {
             return quiescence.untilNanos();
@@ -694,13 +733,14 @@ public final class RaftCore {
     }
 
     /**
-     * Committed entries from memory, oldest first.
+     * Returns committed entries from the cache, oldest first.
      *
-     * @param fromIndex the first one wanted
-     * @param maxEntries at most so many
-     * @param maxBytes at most so many bytes, overheads included, but always one entry
-     * @return a new list; empty if the entry at {@code fromIndex} is not committed or no longer in memory, in which
-     *     case it is in the durable log
+     * @param fromIndex the index of the first entry to return
+     * @param maxEntries the maximum number of entries
+     * @param maxBytes the maximum total size, including the overhead per entry; the first entry is returned even if it
+     *     is larger
+     * @return a new list, which is empty if the entry at {@code fromIndex} is not committed or has been evicted. An
+     *     evicted entry can be read from the log on disk.
      */
     public List<LogEntry> committedEntries(long fromIndex, int maxEntries, long maxBytes) {
         return s.log.slice(fromIndex, s.commitIndex, maxEntries, maxBytes);

@@ -6,15 +6,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the core knows about its own log: the term of every entry, as runs of equal terms, and the newest entries
- * themselves in a ring. Older entries live only in the host's log.
+ * The core's in-memory view of its log. The view holds the term of every entry, as runs of equal terms, and caches the
+ * newest entries in a ring buffer. Older entries exist only in the host's log on disk.
  *
- * <p>An entry may leave the ring only when it is durable and committed; so an uncommitted entry of this incarnation can
- * always be sent without reading the disk, and nothing is ever lost from memory before it is on disk.
+ * <p>An entry is evicted from the cache only after it is both durable and committed. An uncommitted entry that was
+ * appended since the last restart can therefore be sent without a disk read, and no entry leaves memory before it is on
+ * disk.
  */
 final class RaftLog {
 
-    /** The term of an index that is not in the log. */
+    /** The value that {@link #termAt} returns for an index that is not in the log. */
     static final long NO_TERM = -1;
 
     private final long maxCachedBytes;
@@ -40,7 +41,7 @@ final class RaftLog {
         runFirst = new long[Math.max(8, restoredRuns.size() + 2)];
         runTerm = new long[runFirst.length];
         if (restoredRuns.isEmpty() || restoredRuns.get(0).firstIndex() == 1) {
-            // Index 0, before the first entry, has term 0 in every log: the induction's base.
+            // Index 0 precedes the first entry and has term 0 in every log. This is the base case of log matching.
             pushRun(0, 0);
         }
         for (int i = 0; i < restoredRuns.size(); i++) {
@@ -52,7 +53,7 @@ final class RaftLog {
             LogEntry entry = tail.get(i);
             if (entry.term() != termAt(entry.index())) {
                 throw new IllegalArgumentException("cachedTail has term " + entry.term() + " at index " + entry.index()
-                        + " where termRuns say " + termAt(entry.index()));
+                        + ", but termRuns has term " + termAt(entry.index()));
             }
             putCached(entry);
         }
@@ -71,12 +72,12 @@ final class RaftLog {
         return runTerm[runs - 1];
     }
 
-    /** Everything up to here is on disk. */
+    /** Returns the index up to which the log is durable. */
     long durableIndex() {
         return durableIndex;
     }
 
-    /** The term of the entry at {@code index}, or {@link #NO_TERM} if it is not in the log. */
+    /** Returns the term of the entry at {@code index}, or {@link #NO_TERM} if the entry is not in the log. */
     long termAt(long index) {
         if (index > lastIndex) {
             return NO_TERM;
@@ -86,8 +87,9 @@ final class RaftLog {
     }
 
     /**
-     * The highest index that is at most {@code index} and whose term is at most {@code term}: no later entry can agree
-     * with an entry of that term at that index. Both sides jump over whole terms this way (Ongaro, 3.5, end).
+     * Returns the highest index that is at most {@code index} and whose term is at most {@code term}. No later entry
+     * can match a log that has {@code term} at {@code index}. The leader and the follower both use this method to skip
+     * whole terms when they search for the last matching entry (Ongaro, end of 3.5).
      */
     long lastIndexNotAbove(long index, long term) {
         long at = Math.min(index, lastIndex);
@@ -99,13 +101,13 @@ final class RaftLog {
         return Math.max(at, 0);
     }
 
-    /** Appends at the end. */
+    /** Appends an entry, which must directly follow the last entry. */
     void append(LogEntry entry) {
         if (entry.index() != lastIndex + 1) {
             throw new IllegalStateException("entry " + entry + " does not follow index " + lastIndex);
         }
         if (entry.term() < lastTerm()) {
-            throw new IllegalStateException("entry " + entry + " follows one of the later term " + lastTerm());
+            throw new IllegalStateException("entry " + entry + " follows an entry of the later term " + lastTerm());
         }
         if (entry.term() > lastTerm()) {
             pushRun(entry.index(), entry.term());
@@ -114,7 +116,7 @@ final class RaftLog {
         putCached(entry);
     }
 
-    /** Forgets everything from {@code index} on. */
+    /** Removes the entries from {@code index} onward. */
     void truncateFrom(long index) {
         while (runs > 1 && runFirst[runs - 1] >= index) {
             runs--;
@@ -125,7 +127,10 @@ final class RaftLog {
         durableIndex = Math.min(durableIndex, lastIndex);
     }
 
-    /** Gives up the entries up to {@code index}, which is in the log; the term of that one is kept. */
+    /**
+     * Discards the entries up to and including {@code index}, which must be in the log. The term at {@code index} is
+     * kept.
+     */
     void compact(long index) {
         int run = runOf(index);
         if (run > 0) {
@@ -140,7 +145,7 @@ final class RaftLog {
         cacheFirst = Math.max(cacheFirst, index + 1);
     }
 
-    /** Gives up everything: the log goes on after {@code index}, an entry of {@code term} that is in a snapshot. */
+    /** Discards all entries. The log continues after a snapshot whose last entry has the given index and term. */
     void restartAfter(long index, long term) {
         dropCached(cacheFirst, lastIndex);
         runs = 0;
@@ -162,10 +167,10 @@ final class RaftLog {
     }
 
     /**
-     * Notes that the log is on disk up to {@code index}, if the entry there still is the one of {@code term}: a notice
-     * for an entry that was overwritten in the meantime says nothing about what stands there now.
+     * Records that the log is durable up to {@code index}, provided that the entry at that index still has the given
+     * term. A notification about an entry that has since been overwritten does not apply to the new entry.
      *
-     * @return whether anything new is durable
+     * @return whether the durable index advanced
      */
     boolean markDurable(long index, long term) {
         if (index <= durableIndex || termAt(index) != term) {
@@ -175,28 +180,30 @@ final class RaftLog {
         return true;
     }
 
-    /** Whether the entry is in memory. */
+    /** Returns whether the entry at {@code index} is in the cache. */
     boolean isCached(long index) {
         return index >= cacheFirst && index <= lastIndex;
     }
 
-    /** The entry, if it is in memory. */
+    /** Returns the entry at {@code index}, or null if the entry is not in the cache. */
     @Nullable
     LogEntry cached(long index) {
         return isCached(index) ? ring[slot(index)] : null;
     }
 
-    /** The entry, which must be in memory. */
+    /** Returns the entry at {@code index}, which must be in the cache. */
     LogEntry require(long index) {
         LogEntry entry = cached(index);
         if (entry == null) {
-            throw new IllegalStateException("entry " + index + " is not in memory, which starts at " + cacheFirst);
+            throw new IllegalStateException(
+                    "entry " + index + " is not in memory; the first cached index is " + cacheFirst);
         }
         return entry;
     }
 
     /**
-     * Entries from {@code from} to at most {@code to} within the limits, at least one; empty if it is not in memory.
+     * Returns the cached entries from {@code from} to at most {@code to}, within the given limits. The first entry is
+     * returned even if it exceeds {@code maxBytes}. The result is empty if the first entry is not in the cache.
      */
     List<LogEntry> slice(long from, long to, int maxEntries, long maxBytes) {
         if (from > to || !isCached(from)) {
@@ -219,7 +226,9 @@ final class RaftLog {
         return entries;
     }
 
-    /** Drops the oldest entries from memory while it holds too much, but none that is not durable and committed. */
+    /**
+     * Evicts the oldest entries while the cache exceeds its size limit. Only durable, committed entries are evicted.
+     */
     void evict(long commitIndex) {
         long limit = Math.min(durableIndex, commitIndex);
         while (cachedBytes > maxCachedBytes && cacheFirst <= limit) {
@@ -232,7 +241,7 @@ final class RaftLog {
         }
     }
 
-    /** Drops the entries up to {@code index}, which is committed, from memory, as far as they are durable. */
+    /** Evicts the durable entries up to {@code index}, which must be committed. */
     void evictUpTo(long index) {
         long last = Math.min(index, durableIndex);
         dropCached(cacheFirst, last);

@@ -3,78 +3,83 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.List;
 
 /**
- * What the members of a group say to each other. Sender and receiver travel outside the message: the host names the
- * sender by its member name, never by its address.
+ * A message between two members of a Raft group. A message does not contain its sender or receiver. The host transports
+ * both separately and identifies the sender by member name, never by network address.
  *
- * <p>The network may lose, duplicate, reorder and delay messages at will; it may not forge or corrupt them.
+ * <p>The network may lose, duplicate, reorder and delay messages, but it must not forge or corrupt them.
  */
 public sealed interface RaftMessage {
 
-    /** The sender's term; in {@link PreVoteRequest} the term it would campaign in. */
+    /** Returns the sender's term. For a {@link PreVoteRequest}, returns the term in which the sender would campaign. */
     long term();
 
     /**
-     * "Would you vote for me?" (Ongaro, 9.6). Changes nothing at the receiver.
+     * Asks whether the receiver would vote for the sender (Ongaro, 9.6). The request changes neither the receiver's
+     * term nor its vote.
      *
-     * @param term the term the sender would campaign in: its own plus one
-     * @param lastIndex index of the sender's last entry
-     * @param lastTerm term of that entry
+     * @param term the term in which the sender would campaign, which is the sender's term plus one
+     * @param lastIndex the index of the sender's last entry
+     * @param lastTerm the term of the sender's last entry
      */
     record PreVoteRequest(long term, long lastIndex, long lastTerm) implements RaftMessage {}
 
     /**
-     * Answer to a {@link PreVoteRequest}.
+     * The response to a {@link PreVoteRequest}.
      *
      * @param term the voter's own term
-     * @param campaignTerm the term asked about
+     * @param campaignTerm the term in the request
      * @param granted whether the voter would vote for the candidate
-     * @param forgottenUpToTerm if granted, {@link MemoryLoss#upToTerm} of the voter
+     * @param forgottenUpToTerm the voter's {@link MemoryLoss#upToTerm}, if the pre-vote is granted
      */
     record PreVoteResponse(long term, long campaignTerm, boolean granted, long forgottenUpToTerm)
             implements RaftMessage {
 
-        /** Of a voter that has forgotten nothing. */
+        /** Creates the response of a voter whose log is intact. */
         public PreVoteResponse(long term, long campaignTerm, boolean granted) {
             this(term, campaignTerm, granted, 0);
         }
     }
 
     /**
-     * RequestVote (Ongaro, figure 3.1).
+     * The RequestVote request (Ongaro, figure 3.1).
      *
      * @param term the candidate's term
-     * @param lastIndex index of the candidate's last entry
-     * @param lastTerm term of that entry
-     * @param leadershipTransfer the leader itself asked for this election (Ongaro, 3.10): voters do not hold on to it
+     * @param lastIndex the index of the candidate's last entry
+     * @param lastTerm the term of the candidate's last entry
+     * @param leadershipTransfer whether the leader initiated this election (Ongaro, 3.10). If so, a voter may grant the
+     *     vote despite recent contact with the leader.
      */
     record VoteRequest(long term, long lastIndex, long lastTerm, boolean leadershipTransfer) implements RaftMessage {}
 
     /**
-     * Answer to a {@link VoteRequest}. A granted vote is for {@code term} and for the member it is sent to.
+     * The response to a {@link VoteRequest}. A granted vote applies to {@code term} and to the receiver of the
+     * response.
      *
      * @param term the voter's term
      * @param granted whether the voter voted for the candidate in that term
-     * @param forgottenUpToTerm as in {@link PreVoteResponse}
+     * @param forgottenUpToTerm the voter's {@link MemoryLoss#upToTerm}, if the vote is granted
      */
     record VoteResponse(long term, boolean granted, long forgottenUpToTerm) implements RaftMessage {
 
-        /** Of a voter that has forgotten nothing. */
+        /** Creates the response of a voter whose log is intact. */
         public VoteResponse(long term, boolean granted) {
             this(term, granted, 0);
         }
     }
 
     /**
-     * AppendEntries (Ongaro, figure 3.1); without entries a heartbeat, a probe or a read round.
+     * The AppendEntries request (Ongaro, figure 3.1). A request without entries serves as a heartbeat, a probe or part
+     * of a ReadIndex round.
      *
      * @param term the leader's term
-     * @param prevIndex index of the entry before {@code entries}
-     * @param prevTerm term of that entry
+     * @param prevIndex the index of the entry that precedes {@code entries}
+     * @param prevTerm the term of the entry at {@code prevIndex}
      * @param commitIndex the leader's commit index
-     * @param round number of the newest read round in this term (Ongaro, 6.4), 0 before the first
-     * @param entries entries from {@code prevIndex + 1} on, without gaps; not changed by anybody
-     * @param leaseRequest when the leader asks for a lease: microseconds of its term, from 1 on; 0 if it does not ask
-     * @param leaseMicros for how long it asks; 0 if it does not
+     * @param round the number of the newest ReadIndex round in this term (Ongaro, 6.4), or 0 before the first round
+     * @param entries consecutive entries that start at {@code prevIndex + 1}; the list must not be modified
+     * @param leaseRequest the time at which the leader requests a leader lease, in microseconds since the start of its
+     *     term and beginning at 1, or 0 if no lease is requested
+     * @param leaseMicros the requested duration of the leader lease, or 0 if no lease is requested
      */
     record AppendRequest(
             long term,
@@ -87,7 +92,7 @@ public sealed interface RaftMessage {
             long leaseMicros)
             implements RaftMessage {
 
-        /** Of a leader that asks for no lease. */
+        /** Creates a request that does not ask for a leader lease. */
         public AppendRequest(
                 long term, long prevIndex, long prevTerm, long commitIndex, long round, List<LogEntry> entries) {
             this(term, prevIndex, prevTerm, commitIndex, round, entries, 0, 0);
@@ -95,17 +100,20 @@ public sealed interface RaftMessage {
     }
 
     /**
-     * Answer to one or more {@link AppendRequest}s.
+     * The response to one or more {@link AppendRequest}s.
      *
      * @param term the follower's term
-     * @param round the highest read round the follower has seen from this leader in this term
-     * @param matched false if the entry before those sent is not in the follower's log
-     * @param matchIndex up to here the follower's log is verified against this leader in this term <em>and</em> durable
-     * @param verifiedIndex up to here it is verified, durable or not; 0 if not matched
-     * @param rejectedIndex the {@code prevIndex} that did not match; 0 if matched
-     * @param rejectHintIndex no later entry of the follower can match; 0 if matched
+     * @param round the highest ReadIndex round that the follower has seen from this leader in this term
+     * @param matched false if the follower's log does not contain the entry that precedes the request's entries
+     * @param matchIndex the index up to which the follower's log is verified against this leader in this term
+     *     <em>and</em> is durable
+     * @param verifiedIndex the index up to which the follower's log is verified, whether durable or not; 0 in a
+     *     rejection
+     * @param rejectedIndex the {@code prevIndex} that did not match; 0 if the request matched
+     * @param rejectHintIndex the highest index at which the follower's log can match; 0 if the request matched
      * @param rejectHintTerm the term of the follower's entry at {@code rejectHintIndex}
-     * @param grantedRequest the newest {@code leaseRequest} that the follower has granted in this term, 0 if none
+     * @param grantedRequest the newest {@code leaseRequest} that the follower has granted in this term, or 0 if it has
+     *     granted none
      */
     record AppendResponse(
             long term,
@@ -119,7 +127,7 @@ public sealed interface RaftMessage {
             long grantedRequest)
             implements RaftMessage {
 
-        /** Of a follower that has granted no lease. */
+        /** Creates the response of a follower that has granted no leader lease. */
         public AppendResponse(
                 long term,
                 long round,
@@ -134,65 +142,69 @@ public sealed interface RaftMessage {
     }
 
     /**
-     * The leader asks the receiver to campaign at once (Ongaro, 3.10).
+     * Instructs the receiver to start an election immediately, as part of a leadership transfer (Ongaro, 3.10).
      *
      * @param term the leader's term
      */
     record TimeoutNow(long term) implements RaftMessage {}
 
     /**
-     * The leader of an idle group sends no heartbeats from now on. Answered only by a member that needs them.
+     * Announces that the leader of an idle group stops sending heartbeats. A member responds only if it cannot become
+     * quiescent.
      *
      * @param term the leader's term
-     * @param commitIndex the end of its log, all of which is committed
+     * @param commitIndex the leader's commit index, which is also its last index
      */
     record Quiesce(long term, long commitIndex) implements RaftMessage {}
 
     /**
-     * A follower asks for a read point (Ongaro, 6.4).
+     * A follower's request for a read index (Ongaro, 6.4).
      *
      * @param term the follower's term
-     * @param context returned with the answer; never used twice by a member, not even across a restart
+     * @param context an identifier that the response echoes; a member never reuses it, even after a restart
      */
     record ReadIndexRequest(long term, long context) implements RaftMessage {}
 
     /**
-     * Answer to a {@link ReadIndexRequest}.
+     * The response to a {@link ReadIndexRequest}.
      *
-     * @param term the sender's term
-     * @param context that of the request
-     * @param index the read point: a commit index of the leader, 0 if not accepted
-     * @param leaderWallMillis the leader's wall clock at that point, milliseconds since 1970
-     * @param accepted false if the receiver of the request does not lead
+     * @param term the responder's term
+     * @param context the identifier from the request
+     * @param index the read index, which is a commit index of the leader; 0 if the request was not accepted
+     * @param leaderWallMillis the leader's wall-clock time when it chose the read index, in milliseconds since the
+     *     epoch
+     * @param accepted false if the responder is not the leader
      */
     record ReadIndexResponse(long term, long context, long index, long leaderWallMillis, boolean accepted)
             implements RaftMessage {}
 
     /**
-     * The leader's log no longer has the entries that the receiver needs; it has to fetch a snapshot. How the state
-     * travels is the host's business. Repeated with the heartbeats as long as it is true.
+     * Notifies a follower that it must fetch a snapshot, because the leader has compacted entries that the follower
+     * needs. The host transfers the snapshot. The leader repeats this message with each heartbeat while the need
+     * persists.
      *
      * @param term the leader's term
-     * @param leastIndex the log goes on after this index: a snapshot must reach at least so far
+     * @param leastIndex the minimum index that the snapshot must include; the leader's log starts after this index
      */
     record SnapshotRequired(long term, long leastIndex) implements RaftMessage {}
 
     /**
-     * A member that has lost the end of its log, or cannot tell whether the leader's is the same, asks its leader to
-     * forget what it acknowledged, and how far it has to recover before it may vote.
+     * Asks the leader to disregard the sender's earlier acknowledgements, and to report the index up to which the
+     * sender must recover before it may vote. A member sends this request if it has lost the tail of its log, or if it
+     * cannot verify that its log matches the leader's log.
      *
      * @param term the sender's term
-     * @param context returned with the answer; never used twice by a member, not even across a restart
+     * @param context an identifier that the response echoes; a member never reuses it, even after a restart
      */
     record MemoryLost(long term, long context) implements RaftMessage {}
 
     /**
-     * Answer to {@link MemoryLost}.
+     * The response to a {@link MemoryLost} request.
      *
      * @param term the leader's term
-     * @param context that of the request
-     * @param lastIndex index of the leader's last entry: everything the sender ever acknowledged, and that counts, is
-     *     at or before it
+     * @param context the identifier from the request
+     * @param lastIndex the index of the leader's last entry. Every relevant entry that the requester has ever
+     *     acknowledged is at or before this index.
      */
     record RecoverUpTo(long term, long context, long lastIndex) implements RaftMessage {}
 }

@@ -22,18 +22,18 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Messages as bytes.
+ * Encodes and decodes Raft messages.
  *
- * <p>A message is {@code version (1 byte) | type (1 byte) | fields}. Numbers are unsigned LEB128 varints, contexts 8
- * bytes big-endian, truth values 0 or 1. Entries are {@code count, then per entry: term, kind (1 byte), length,
- * payload}; an entry's index follows from its place. Every length is checked against what is left before anything is
- * allocated.
+ * <p>A message has the layout {@code version (1 byte) | type (1 byte) | fields}. Numbers are unsigned LEB128 varints,
+ * contexts are 8 bytes in big-endian order, and booleans are 0 or 1. A list of entries is encoded as a count, followed
+ * by {@code term, kind (1 byte), length, payload} for each entry. An entry's index is implied by its position. The
+ * decoder checks every length against the remaining bytes before it allocates memory.
  *
- * <p>A message knows its own end: several may follow each other in one buffer.
+ * <p>Messages are self-delimiting, so one buffer may contain several consecutive messages.
  */
 public final class RaftMessageCodec {
 
-    /** The only version so far; the first byte of every message. */
+    /** The format version, which is the first byte of every message. No other version exists. */
     public static final byte VERSION = 1;
 
     private static final byte PRE_VOTE_REQUEST = 1;
@@ -51,19 +51,19 @@ public final class RaftMessageCodec {
     private static final byte QUIESCE = 13;
 
     /**
-     * Stands behind the fields that the first released version knows, before those that came later, if there is
-     * anything to say in them; no message begins like this. That version does not read on so far. Behind a vote is the
-     * term up to which the voter may have forgotten something; behind appends and their answers is what they say of
-     * leases.
+     * The marker that precedes optional fields which the first release does not know. The marker follows the original
+     * fields and is written only if the optional value is not zero. No message starts with this byte, and the first
+     * release stops reading before the marker. In a vote response, the optional field is the highest term whose entries
+     * the voter may have lost. In append requests and responses, the optional fields describe the leader lease.
      */
     private static final byte MORE = 0;
 
-    /** Term, kind and length take at least a byte each. */
+    /** The minimum size of an encoded entry, whose term, kind and length each take at least one byte. */
     private static final int MIN_ENTRY_BYTES = 3;
 
     private RaftMessageCodec() {}
 
-    /** The number of bytes {@link #encode} will write. */
+    /** Returns the number of bytes that {@link #encode} writes for the message. */
     public static int encodedSize(RaftMessage message) {
         return ByteWriter.sizeOf(out -> write(message, out));
     }
@@ -156,10 +156,10 @@ public final class RaftMessageCodec {
     }
 
     /**
-     * Reads one message from the buffer's position and leaves the position behind it. Payloads are copied. The buffer
-     * must be big-endian.
+     * Reads one message at the buffer's position and advances the position past the message. Payloads are copied. The
+     * buffer must be big-endian.
      *
-     * @throws MalformedMessageException if the bytes are no message; the position is then anywhere
+     * @throws MalformedMessageException if the bytes are not a valid message; the buffer's position is then undefined
      */
     public static RaftMessage decode(ByteBuffer source) {
         return ByteReader.decodeNext("Raft message", source, RaftMessageCodec::read);
@@ -238,7 +238,7 @@ public final class RaftMessageCodec {
         }
         long value = in.getNonNegative();
         if (value == 0) {
-            throw new MalformedMessageException("a field that is there only if it says something says nothing");
+            throw new MalformedMessageException("an optional field has the value 0, but must be omitted in that case");
         }
         return value;
     }

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Waiting reads in order of arrival, in arrays: who asked, with which context, and until when it waits. */
+/** A FIFO queue of pending reads. Parallel arrays hold the requester, the context and the deadline of each read. */
 final class ReadQueue {
 
     private long[] contexts = new long[16];
@@ -34,13 +34,13 @@ final class ReadQueue {
         return contexts[head + i];
     }
 
-    /** The follower that asks, or null for this member. */
+    /** Returns the follower that sent the read at position {@code i}, or null if the read is local. */
     @Nullable
     String origin(int i) {
         return origins[head + i];
     }
 
-    /** When the oldest read's time is over; there must be one. */
+    /** Returns the deadline of the oldest read. The queue must not be empty. */
     long firstDeadlineNanos() {
         return deadlines[head];
     }

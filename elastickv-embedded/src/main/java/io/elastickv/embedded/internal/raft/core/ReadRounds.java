@@ -3,22 +3,25 @@ package io.elastickv.embedded.internal.raft.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Read points (Ongaro, 6.4): linearizable reads without log entries and without trust in clocks.
+ * Implements the ReadIndex protocol (Ongaro, 6.4), which provides linearizable reads without writing log entries or
+ * relying on clocks.
  *
- * <p>On the leader, all waiting reads, its own and those forwarded by followers, join the next round. A round has a
- * number that every append message carries and every answer echoes; it is confirmed when a majority has answered to a
- * message of that round or a later one, which shows that no newer leader existed when the round began. One round is
- * under way at a time: what arrives meanwhile shares the next one, so their number adapts to the load.
+ * <p>On the leader, all pending reads join the next ReadIndex round, including the reads that followers have forwarded.
+ * Each round has a number, which every append request carries and every response echoes. A round is confirmed when a
+ * majority has responded to a request of that round or a later round. The confirmation proves that no newer leader
+ * existed when the round began. Only one round is in progress at a time. Reads that arrive in the meantime share the
+ * next round, so the number of rounds adapts to the load.
  *
- * <p>On a follower, all waiting reads share one request to the leader, again one at a time. Where leader and follower
- * are a majority it needs no round: see {@link Rules#confirmsItsOwnReads}.
+ * <p>On a follower, all pending reads share one request to the leader, and only one request is in flight at a time. If
+ * the leader and the follower together form a majority, the request needs no round; see
+ * {@link Rules#confirmsItsOwnReads}.
  */
 final class ReadRounds {
 
     private final long timeoutNanos;
     private final long resendNanos;
 
-    // The leader's side.
+    // State that is used on the leader.
     private long round;
     private ReadQueue waiting = new ReadQueue();
     private ReadQueue inRound = new ReadQueue();
@@ -26,17 +29,17 @@ final class ReadRounds {
     private long roundReadIndex;
     private long roundWallMillis;
 
-    // The follower's side.
+    // State that is used on a follower.
     private ReadQueue toForward = new ReadQueue();
     private ReadQueue forwarded = new ReadQueue();
     private long forwardContext;
     private long forwardSentNanos;
 
     /**
-     * Creates the state of one incarnation.
+     * Creates the read state when the member starts.
      *
-     * @param firstContext random, so that an answer to a request from before a restart is not taken for one to a
-     *     request of after it
+     * @param firstContext a random initial request number, so that a response to a request from before a restart is not
+     *     mistaken for a response to a new request
      */
     ReadRounds(RaftConfig config, long firstContext) {
         timeoutNanos = config.electionTimeoutNanos();
@@ -48,17 +51,17 @@ final class ReadRounds {
         return round;
     }
 
-    /** A new term counts its rounds from 0. */
+    /** Resets the round number, which starts at 0 in each term. */
     void beginTerm() {
         round = 0;
     }
 
-    /** Takes a read of the follower {@code origin}, or of this member if that is null. */
+    /** Queues a read for the next round. {@code origin} is the requesting follower, or null for a local read. */
     void addOnLeader(@Nullable String origin, long context, long nowNanos) {
         waiting.add(origin, context, nowNanos + timeoutNanos);
     }
 
-    /** Takes a read of the follower {@code origin} that needs no round. */
+    /** Queues a read from the follower {@code origin} that needs no ReadIndex round. */
     void addConfirmed(String origin, long context, long nowNanos) {
         confirmed.add(origin, context, nowNanos + timeoutNanos);
     }
@@ -71,7 +74,12 @@ final class ReadRounds {
         toForward.add(null, context, nowNanos + timeoutNanos);
     }
 
-    /** Starts a round if reads wait and none is under way. To be called only when reads may be served at all. */
+    /**
+     * Starts a ReadIndex round if reads are pending and no round is in progress. The caller must first check that the
+     * leader may serve reads.
+     *
+     * @return whether a round was started
+     */
     boolean startRound(long commitIndex, long wallMillis) {
         if (waiting.isEmpty() || !inRound.isEmpty()) {
             return false;
@@ -85,16 +93,16 @@ final class ReadRounds {
         return true;
     }
 
-    boolean roundUnderWay() {
+    boolean roundInProgress() {
         return !inRound.isEmpty();
     }
 
-    /** Answers all reads of the round. */
+    /** Answers all reads of the current round. */
     void roundConfirmed(long term, Effects out) {
         answer(inRound, term, roundReadIndex, roundWallMillis, out);
     }
 
-    /** Answers all reads that wait for a round: they need none. */
+    /** Answers all queued reads without a ReadIndex round. The caller must hold a leader lease. */
     void answerWaiting(long term, long commitIndex, long wallMillis, Effects out) {
         answer(waiting, term, commitIndex, wallMillis, out);
     }
@@ -123,7 +131,7 @@ final class ReadRounds {
         return !waiting.isEmpty();
     }
 
-    /** The request to send to the leader now, or null. */
+    /** Returns the request that the follower should send to the leader, or null if no request is due. */
     RaftMessage.@Nullable ReadIndexRequest nextRequest(long term, long nowNanos) {
         if (forwarded.isEmpty()) {
             if (toForward.isEmpty()) {
@@ -140,7 +148,7 @@ final class ReadRounds {
         return new RaftMessage.ReadIndexRequest(term, forwardContext);
     }
 
-    /** What is due waits: the request would only be repeated in vain. */
+    /** Postpones a retransmission that is due, because the follower could not use the response yet. */
     void holdRequest(long nowNanos) {
         if (nowNanos - forwardSentNanos >= resendNanos) {
             forwardSentNanos = nowNanos;
@@ -151,7 +159,7 @@ final class ReadRounds {
         return forwarded.isEmpty() ? !toForward.isEmpty() : nowNanos - forwardSentNanos >= resendNanos;
     }
 
-    /** Whether {@code context} is that of the request under way. */
+    /** Returns whether {@code context} identifies the request that is in flight. */
     boolean isCurrentRequest(long context) {
         return !forwarded.isEmpty() && context == forwardContext;
     }
@@ -167,7 +175,10 @@ final class ReadRounds {
         fail(forwarded, reason, leaderHint, out);
     }
 
-    /** Ends every read of this member; followers learn through their own timeout or change of term. */
+    /**
+     * Fails all local reads and drops all forwarded reads. The followers detect the failure through their own timeouts
+     * or a term change.
+     */
     void failAll(ReadFailure reason, @Nullable String leaderHint, Effects out) {
         confirmed.clear();
         fail(inRound, reason, leaderHint, out);
@@ -183,7 +194,10 @@ final class ReadRounds {
         expire(toForward, nowNanos, leaderHint, out);
     }
 
-    /** Nanoseconds until a read's time is over or a request must be sent again; {@link Long#MAX_VALUE} for never. */
+    /**
+     * Returns the nanoseconds until a read times out or a request must be sent again, or {@link Long#MAX_VALUE} if no
+     * read is pending.
+     */
     long dueInNanos(long nowNanos) {
         long due = Math.min(
                 Math.min(deadlineIn(inRound, nowNanos), deadlineIn(waiting, nowNanos)),

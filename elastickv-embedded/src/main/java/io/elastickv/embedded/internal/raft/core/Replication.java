@@ -14,12 +14,14 @@ final class Replication {
     private final Members members;
     private final RaftLog log;
     private final LeaderLease lease;
-    /** By ordinal; our own place is unused. */
+    /** The progress of each member, indexed by ordinal. The local member's element is unused. */
     private Progress[] peers = {};
 
     private long[] scratch = {};
 
-    /** Since when the followers are expected to answer: not while the group is quiescent. */
+    /**
+     * The time since which responses are expected from the followers. None are expected while the group is quiescent.
+     */
     private long awaitedNanos;
 
     Replication(RaftConfig config, Members members, RaftLog log, LeaderLease lease, long nowNanos) {
@@ -35,7 +37,9 @@ final class Replication {
         return peers[ordinal];
     }
 
-    /** Takes over what is known of those that remain; whoever is new, or was away in between, starts with nothing. */
+    /**
+     * Adopts a new configuration. Remaining members keep their progress, and added or re-added members start afresh.
+     */
     void membersChanged(long nextIndex, long nowNanos) {
         Progress[] before = peers;
         peers = new Progress[members.count()];
@@ -61,7 +65,7 @@ final class Replication {
         return null;
     }
 
-    /** A follower that has lost the end of its log: what it acknowledged is worth nothing any more. */
+    /** Discards the acknowledgements of a follower that has lost the tail of its log. */
     void forget(int ordinal, long nowNanos) {
         peers[ordinal].forget(log.lastIndex(), nowNanos);
     }
@@ -73,7 +77,10 @@ final class Replication {
         }
     }
 
-    /** The highest index that a majority has made durable, this leader counting with {@code ownDurableIndex}. */
+    /**
+     * Returns the highest index that is durable on a majority of the voters. The leader counts with
+     * {@code ownDurableIndex}.
+     */
     long majorityIndex(long ownDurableIndex) {
         int n = members.voters();
         for (int i = 0; i < n; i++) {
@@ -89,8 +96,8 @@ final class Replication {
     }
 
     /**
-     * How many voters have answered to a message of read round {@code round} or a later one; this leader has, if it
-     * votes.
+     * Returns the number of voters that have responded to ReadIndex round {@code round} or a later round. The leader
+     * counts itself if it is a voter.
      */
     int answersToRound(long round) {
         int answers = 0;
@@ -103,8 +110,8 @@ final class Replication {
     }
 
     /**
-     * How many voters have granted the request {@code leaseRequest} for a lease or a later one; this leader has, if it
-     * votes.
+     * Returns the number of voters that have granted the leader lease request {@code leaseRequest} or a later request.
+     * The leader counts itself if it is a voter.
      */
     int grantsOf(long leaseRequest) {
         int grants = 0;
@@ -116,7 +123,7 @@ final class Replication {
         return grants;
     }
 
-    /** Whether a majority of the voters was heard of within an election timeout (Ongaro, 6.2). */
+    /** Returns whether a majority of the voters has responded within the last election timeout (Ongaro, 6.2). */
     boolean quorumActive(long nowNanos) {
         int active = 0;
         boolean justAsked = nowNanos - awaitedNanos < config.electionTimeoutNanos();
@@ -131,7 +138,7 @@ final class Replication {
         return active >= members.quorum();
     }
 
-    /** Up to where every follower that can be reached has the log. */
+    /** Returns the index up to which every reachable follower has acknowledged the log. */
     long replicatedIndex() {
         long index = Long.MAX_VALUE;
         for (Progress peer : peers) {
@@ -142,12 +149,15 @@ final class Replication {
         return index;
     }
 
-    /** Heartbeats begin again. */
+    /** Records that heartbeats resume after a quiescence. */
     void awaitContact(long nowNanos) {
         awaitedNanos = nowNanos;
     }
 
-    /** Whether heartbeats began again less than half a timeout ago, and a follower has yet to answer one. */
+    /**
+     * Returns whether heartbeats resumed less than half an election timeout ago and a reachable follower has not
+     * responded yet.
+     */
     boolean awaitsContact(long nowNanos) {
         for (Progress peer : peers) {
             if (peer.ordinal != members.self() && peer.reachable && peer.lastContactNanos - awaitedNanos < 0) {
@@ -158,8 +168,8 @@ final class Replication {
     }
 
     /**
-     * Whether every follower has answered a moment ago, has the log up to {@code index}, and was told that it is
-     * committed.
+     * Returns whether every follower has responded recently, has acknowledged the log up to {@code index}, and has been
+     * sent {@code index} as the commit index.
      */
     boolean allHave(long index, long nowNanos) {
         for (Progress peer : peers) {
@@ -172,7 +182,10 @@ final class Replication {
         return true;
     }
 
-    /** The voter to hand leadership to: reachable if any is, and as far as any of those. */
+    /**
+     * Returns the best target for a leadership transfer, or null if there is no other voter. Reachable voters are
+     * preferred, and among those the voter with the highest match index.
+     */
     @Nullable
     String bestVoter() {
         Progress best = null;
@@ -188,17 +201,17 @@ final class Replication {
         return best == null ? null : best.name;
     }
 
-    /** Time in which this process did not run says nothing about the silence of others. */
-    void forgivePause(long nanos, long nowNanos) {
+    /** Excludes a pause of this process from the time for which the followers have been silent. */
+    void compensateForPause(long nanos, long nowNanos) {
         for (Progress peer : peers) {
             peer.lastContactNanos = ElectionState.earlier(peer.lastContactNanos + nanos, nowNanos);
         }
     }
 
     /**
-     * Takes an answer of this term.
+     * Handles an append response from the current term.
      *
-     * @return whether the peer's acknowledged index went up
+     * @return whether the follower's match index advanced
      */
     boolean onResponse(int ordinal, AppendResponse m, long answeredRound, long currentRound, long nowNanos) {
         Progress peer = peers[ordinal];
@@ -214,7 +227,7 @@ final class Replication {
             return false;
         }
         if (m.matchIndex() > log.lastIndex() || m.verifiedIndex() > log.lastIndex()) {
-            // Nobody can verify against this leader what this leader does not have.
+            // The response is invalid, because a follower cannot have verified entries that the leader does not have.
             return false;
         }
         boolean advanced = m.matchIndex() > peer.matchIndex;
@@ -238,9 +251,9 @@ final class Replication {
             return;
         }
         if (acknowledged) {
-            peer.matchIndex = 0; // its disk lost what it had; to count less for it is always safe
+            peer.matchIndex = 0; // The follower has lost acknowledged entries. Lowering matchIndex is always safe.
         }
-        // Ongaro, 3.5: back up, over all entries that cannot match, but never below what is acknowledged.
+        // Skip back over all entries that cannot match, but not past the acknowledged entries (Ongaro, 3.5).
         long candidate =
                 log.lastIndexNotAbove(Math.min(m.rejectHintIndex(), m.rejectedIndex() - 1), m.rejectHintTerm());
         peer.probeFrom(Math.max(candidate, peer.matchIndex) + 1);

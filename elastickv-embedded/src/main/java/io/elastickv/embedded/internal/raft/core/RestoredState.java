@@ -3,23 +3,25 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.List;
 
 /**
- * What a member found on its disk when it started. Everything in here is durable.
+ * The durable state that a member read from its disk at startup.
  *
  * @param hardState the last durable term and vote
- * @param firstIndex index of the first entry in the log, 1 if nothing was ever cut away; one past {@code lastIndex} if
- *     the log is empty
- * @param lastIndex index of the last entry in the log, 0 if there never was one
- * @param commitIndex an index known to be committed, 0 if none was recorded; what lies beyond the log is not believed
- * @param appliedIndex what the state machine already contains; the log must reach at least that far. If it is below
- *     {@code firstIndex - 1} the state is lost: the member stores and votes, but does not campaign before it has got a
- *     snapshot
- * @param termRuns the terms of all entries, ascending; if {@code firstIndex > 1} the first run must also cover
- *     {@code firstIndex - 1}, the entry a snapshot ended with
- * @param cachedTail the newest entries, for the cache; may be empty, must end at {@code lastIndex} otherwise
- * @param configuration the members as of {@code firstIndex - 1}; {@link Configuration#EMPTY} if they are not known
- * @param configurationEntries all entries of kind {@link EntryKind#CONFIGURATION} in the log, ascending
- * @param memoryLoss what of that which this member acknowledged may be missing at the end of its log (term and vote are
- *     not); see {@link LostMemory}
+ * @param firstIndex the index of the first entry in the log. The value is 1 if the log was never compacted, and
+ *     {@code lastIndex + 1} if the log is empty.
+ * @param lastIndex the index of the last entry in the log, or 0 if the log has never had an entry
+ * @param commitIndex an index that is known to be committed, or 0 if none was recorded; a value beyond the end of the
+ *     log is reduced to {@code lastIndex}
+ * @param appliedIndex the index of the last entry that the state machine contains; the log must reach at least this
+ *     index. A value below {@code firstIndex - 1} means that the state machine is lost. The member then stores entries
+ *     and votes, but does not campaign until it has installed a snapshot.
+ * @param termRuns the terms of all entries, in ascending order. If {@code firstIndex > 1}, the first run must also
+ *     cover {@code firstIndex - 1}, which is the last entry of the checkpoint or snapshot.
+ * @param cachedTail the newest entries, with which the cache is filled; the list must be empty or end at
+ *     {@code lastIndex}
+ * @param configuration the configuration as of {@code firstIndex - 1}, or {@link Configuration#EMPTY} if it is unknown
+ * @param configurationEntries all entries of kind {@link EntryKind#CONFIGURATION} in the log, in ascending order
+ * @param memoryLoss describes the acknowledged entries that may be missing from the tail of the log; see
+ *     {@link LostMemory}. The term and the vote are never missing.
  */
 public record RestoredState(
         HardState hardState,
@@ -33,7 +35,7 @@ public record RestoredState(
         List<LogEntry> configurationEntries,
         MemoryLoss memoryLoss) {
 
-    /** Copies the lists and rejects what no log can be. */
+    /** Copies the lists and checks that the values describe a valid log. */
     public RestoredState {
         termRuns = List.copyOf(termRuns);
         cachedTail = List.copyOf(cachedTail);
@@ -58,9 +60,9 @@ public record RestoredState(
     }
 
     /**
-     * With a loss of memory that nobody has accepted, or none.
+     * Creates the state of a member whose operator has not accepted data loss.
      *
-     * @param memoryLost whether anything that this member acknowledged may be missing
+     * @param memoryLost whether entries that this member has acknowledged may be missing
      */
     public RestoredState(
             HardState hardState,
@@ -86,15 +88,15 @@ public record RestoredState(
                 memoryLost ? new MemoryLoss(Math.max(1, hardState.term()), false) : MemoryLoss.NONE);
     }
 
-    /** Whether anything that this member acknowledged may be missing. */
+    /** Returns whether entries that this member has acknowledged may be missing. */
     public boolean memoryLost() {
         return memoryLoss.isLost();
     }
 
     /**
-     * The state of a member that has never run.
+     * Returns the state of a member that has never run.
      *
-     * @param configuration the first members of the group; {@link Configuration#EMPTY} for one that joins later
+     * @param configuration the group's initial members, or {@link Configuration#EMPTY} for a member that joins later
      */
     public static RestoredState empty(Configuration configuration) {
         return new RestoredState(HardState.INITIAL, 1, 0, 0, 0, List.of(), List.of(), configuration, List.of(), false);

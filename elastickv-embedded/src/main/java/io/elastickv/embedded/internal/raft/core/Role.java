@@ -1,13 +1,13 @@
 package io.elastickv.embedded.internal.raft.core;
 
-/** What a member currently is (Ongaro, 3.3; the pre-candidate is from 9.6). */
+/** The current role of a member (Ongaro, 3.3). The pre-candidate role is described in section 9.6. */
 public enum Role {
-    /** Follows a leader, or waits for one. */
+    /** The member follows a leader or waits for a leader to be elected. */
     FOLLOWER,
-    /** Asks whether an election could be won, without disturbing anybody's term. */
+    /** The member checks whether it could win an election, without increasing any member's term. */
     PRE_CANDIDATE,
-    /** Stands for election in a new term. */
+    /** The member requests votes for a new term. */
     CANDIDATE,
-    /** Leads its term. */
+    /** The member is the leader of its term. */
     LEADER
 }

@@ -1,8 +1,9 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * The points on which Raft's safety hangs, one question each. There is one set of answers; that they can be overridden
- * is for tests, which give a wrong one and watch whether the simulation notices.
+ * The decisions on which Raft's safety depends, with one method per decision. Production code always uses
+ * {@link #RAFT}. The methods can be overridden only so that tests can inject a wrong decision and verify that the
+ * simulation detects it.
  */
 class Rules {
 
@@ -10,91 +11,105 @@ class Rules {
 
     Rules() {}
 
-    /** Ongaro, 3.6.2: whether a leader commits an entry of {@code entryTerm} by counting its copies. */
+    /** Returns whether a leader may commit an entry of {@code entryTerm} by counting its replicas (Ongaro, 3.6.2). */
     boolean commitsByCounting(long entryTerm, long currentTerm) {
         return entryTerm == currentTerm;
     }
 
-    /** Ongaro, figure 3.1: how far a follower commits. */
+    /** Returns the index up to which a follower may commit (Ongaro, figure 3.1). */
     long committable(long leaderCommitIndex, long verifiedIndex, long lastIndex) {
         return Math.min(leaderCommitIndex, verifiedIndex);
     }
 
-    /** Ongaro, 6.4: before its term's first entry is committed, a leader does not know what is. */
+    /**
+     * Returns whether a leader may serve reads. The leader does not know the latest commit index until it has committed
+     * the first entry of its term (Ongaro, 6.4).
+     */
     boolean servesReads(long commitIndex, long termStartIndex) {
         return commitIndex >= termStartIndex;
     }
 
-    /** Ongaro, 6.4: how many voters confirm a read round. */
+    /** Returns the number of voters that must confirm a ReadIndex round (Ongaro, 6.4). */
     int readQuorum(int quorum) {
         return quorum;
     }
 
     /**
-     * Whether a follower's request for a read point is all the confirmation that its reads need. The follower was in
-     * the leader's term when it asked, and the leader is when it answers, both after the reads began: if the two are a
-     * majority, that is what a round would show.
+     * Returns whether a follower's ReadIndex request can be answered without a ReadIndex round. The follower was in the
+     * leader's term when it sent the request, and the leader is in that term when it responds. Both events happen after
+     * the reads began. If the two members form a majority, a round would therefore prove nothing more.
      */
     boolean confirmsItsOwnReads(boolean bothVote, int quorum) {
         return bothVote && quorum <= 2;
     }
 
-    /** The read round that an answer confirms. */
+    /** Returns the ReadIndex round that a response confirms. */
     long answeredRound(long roundInAnswer, long currentRound) {
         return roundInAnswer;
     }
 
     /**
-     * For how long a leader reads after it has asked its followers for a lease: their clocks may run faster than its
-     * own.
+     * Returns the part of a requested leader lease that the leader may use. The margin allows for followers whose
+     * clocks run faster than the leader's clock.
      */
     long usableLease(long askedNanos) {
         return askedNanos - askedNanos / 10;
     }
 
-    /** Ongaro, 6.4.1: whether a leader reads under no lease any more once it has ordered another one's election. */
+    /**
+     * Returns whether a leader releases its leader lease when it instructs another member to campaign (Ongaro, 6.4.1).
+     */
     boolean givesLeaseUp() {
         return true;
     }
 
-    /** Whether a member elects nobody else as long as it has promised that to a leader. */
+    /** Returns whether a member refuses to vote for other candidates while its leader lease promise is valid. */
     boolean keepsPromises() {
         return true;
     }
 
-    /** Whether a member keeps to what it may have promised before a restart. */
+    /** Returns whether a member honors the promises that it may have given before a restart. */
     boolean remembersPromises() {
         return true;
     }
 
-    /** Ongaro, 4.1: a configuration is in effect from the moment it is in the log, committed or not. */
+    /**
+     * Returns the configuration in effect. A configuration takes effect as soon as it is in the log, whether committed
+     * or not (Ongaro, 4.1).
+     */
     Configuration inEffect(Configurations configurations, long commitIndex) {
         return configurations.latest();
     }
 
-    /** Ongaro, 4.1: whether there may be another change now. */
+    /**
+     * Returns whether another membership change may start, which requires the previous change to be committed (Ongaro,
+     * 4.1).
+     */
     boolean mayChange(long configurationIndex, long commitIndex) {
         return configurationIndex <= commitIndex;
     }
 
-    /** The errata of Ongaro, 4.1: no change before an entry of the own term is committed. */
+    /**
+     * Returns whether the leader has committed an entry of its own term, which must precede any membership change
+     * (errata to Ongaro, 4.1).
+     */
     boolean mayChangeInTerm(long commitIndex, long termStartIndex) {
         return commitIndex >= termStartIndex;
     }
 
-    /** Ongaro, 4.2.1: whether learners count in majorities. */
+    /** Returns whether learners count toward majorities (Ongaro, 4.2.1). */
     boolean learnersCount() {
         return false;
     }
 
-    /** Whether a member that may have forgotten what it acknowledged votes all the same. */
+    /** Returns whether a member votes normally although it may have lost acknowledged entries. */
     boolean votesWithoutMemory() {
         return false;
     }
 
     /**
-     * Whether what a member has as committed counts as that of any leader, unseen: Raft says so, but not after a loss
-     * of memory that was accepted.
+     * Returns whether a member assumes, without verification, that its committed entries match those of any leader.
+     * Raft normally guarantees this, but the guarantee does not hold after an operator has accepted data loss.
      */
     boolean takesCommittedForAgreed() {
         return false;
@@ -105,20 +120,22 @@ class Rules {
         return true;
     }
 
-    /** Whether a snapshot at {@code index} may replace a state at {@code appliedIndex}. */
+    /**
+     * Returns whether a snapshot at {@code index} may replace a state machine that has applied {@code appliedIndex}.
+     */
     boolean acceptsSnapshot(long index, long appliedIndex) {
         return index > appliedIndex;
     }
 
     /**
-     * How far the log on the disk is what the core says it is: behind that, entries of a deposed leader may still stand
-     * where those that are committed are being written.
+     * Returns the index up to which the log on disk matches the core's view of the log. Beyond that index, the disk may
+     * still hold a deposed leader's entries while the committed entries are being written.
      */
     long readable(long durableIndex, long lastIndex) {
         return durableIndex;
     }
 
-    /** Ongaro, figure 5.3: whether what follows a snapshot's last entry in the log stays. */
+    /** Returns whether the log entries after a snapshot's last entry are kept (Ongaro, figure 5.3). */
     boolean keepsSuffix(boolean entryMatches) {
         return entryMatches;
     }

@@ -2,18 +2,18 @@ package io.elastickv.embedded.internal.raft.core;
 
 import org.jspecify.annotations.Nullable;
 
-/** Whether this member needs a snapshot, and when to ask its host to fetch one. */
+/** Tracks whether this member needs a snapshot, and decides when to ask the host to fetch the snapshot. */
 final class SnapshotNeed {
 
     private final CoreState s;
     private final Follower follower;
 
-    /** The leader of this term has told that its log starts after this index. */
+    /** The index after which the current leader's log starts, as reported by that leader. */
     private long leastOfLeader;
 
-    private boolean underWay;
+    private boolean fetching;
     private boolean failedBefore;
-    private long againNanos;
+    private long retryAtNanos;
 
     SnapshotNeed(CoreState state, Follower follower) {
         s = state;
@@ -22,7 +22,7 @@ final class SnapshotNeed {
 
     void forgetLeader() {
         leastOfLeader = 0;
-        underWay = false;
+        fetching = false;
     }
 
     void required(long leastIndex) {
@@ -31,35 +31,38 @@ final class SnapshotNeed {
     }
 
     void installed() {
-        underWay = false;
+        fetching = false;
         failedBefore = false;
     }
 
     void failed() {
-        underWay = false;
+        fetching = false;
         failedBefore = true;
-        againNanos = s.nowNanos + s.config.heartbeatIntervalNanos();
+        retryAtNanos = s.nowNanos + s.config.heartbeatIntervalNanos();
     }
 
-    /** Emits a request if one is due. */
+    /** Asks the host to fetch a snapshot if a request is due. */
     void build(String leader) {
         if (dueInNanos(leader) <= 0) {
-            underWay = true;
+            fetching = true;
             s.out.fetchSnapshot(leader, leastIndex());
         }
     }
 
-    /** 0 if there is no need. */
+    /** Returns the minimum index that the snapshot must include, or 0 if no snapshot is needed. */
     private long leastIndex() {
         long least = leastOfLeader > Math.max(follower.verifiedIndex(), s.appliedIndex) ? leastOfLeader : 0;
         return s.stateLost() ? Math.max(least, s.log.firstIndex() - 1) : least;
     }
 
-    /** Nanoseconds until a request is to be made, not positive if it is now; {@link Long#MAX_VALUE} for never. */
+    /**
+     * Returns the nanoseconds until the next request is due. The result is zero or negative if a request is due now,
+     * and {@link Long#MAX_VALUE} if no request is needed.
+     */
     long dueInNanos(@Nullable String leader) {
-        if (leader == null || underWay || leastIndex() == 0) {
+        if (leader == null || fetching || leastIndex() == 0) {
             return Long.MAX_VALUE;
         }
-        return failedBefore ? againNanos - s.nowNanos : 0;
+        return failedBefore ? retryAtNanos - s.nowNanos : 0;
     }
 }

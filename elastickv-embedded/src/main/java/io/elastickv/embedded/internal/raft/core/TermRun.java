@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * A run of neighbouring entries of one term; it ends where the next run starts.
+ * A sequence of consecutive log entries that have the same term. A run ends where the next run starts.
  *
- * @param firstIndex index of the run's first entry
- * @param term the term of all its entries
+ * @param firstIndex the index of the run's first entry
+ * @param term the term of all entries in the run
  */
 public record TermRun(long firstIndex, long term) {}

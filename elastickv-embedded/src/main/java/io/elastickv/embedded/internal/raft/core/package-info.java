@@ -1,11 +1,14 @@
 /**
- * The consensus of one Raft group as a deterministic, single-threaded state machine: events in, effects out.
+ * The Raft consensus algorithm for one member of a group, implemented as a deterministic, single-threaded state machine
+ * that consumes events and produces effects. The <em>host</em> is the code that drives the core: it supplies the events
+ * and executes the effects.
  *
- * <p>It follows Diego Ongaro, "Consensus: Bridging Theory and Practice" (Stanford, 2014), cited as "Ongaro" with the
- * section. Nothing here does I/O, reads a clock, starts a thread, or uses randomness that was not handed in.
+ * <p>The implementation follows Diego Ongaro, "Consensus: Bridging Theory and Practice" (Stanford, 2014). Comments cite
+ * that dissertation as "Ongaro" with a section number. This package performs no I/O, reads no clock, starts no thread,
+ * and uses only the random generator that the host passes in.
  *
- * <p>Large because each rule of the protocol has a class, and all of them work on one state that nothing outside may
- * change.
+ * <p>Large because each part of the protocol has its own class, and all these classes share state that code outside the
+ * package must not modify.
  */
 @NullMarked
 package io.elastickv.embedded.internal.raft.core;
