@@ -3,34 +3,38 @@ package io.elastickv.embedded.internal.raft.log;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long the writer thread lets more batches come before it takes those that wait, so that one sync serves them all.
- * Like PostgreSQL's commit_delay this is for load only, when there are more to come; and it is given up for a while
- * where none came, as when a single client waits for all that it has sent. Of the writer thread.
+ * Decides how long the writer thread waits for more batches before it writes a frame, so that one sync covers more
+ * batches. Like PostgreSQL's {@code commit_delay}, the delay applies only under load, when more batches are likely to
+ * arrive. If no batch arrives during a delay, for example because a single client is waiting for all its requests, the
+ * delay is suspended for some frames. Only the writer thread uses this class.
  */
 final class CommitDelay {
 
-    /** A frame of so many records says that there is load. */
+    /** The number of records in a frame from which the log is considered to be under load. */
     private static final long MIN_RECORDS = 8;
 
-    /** Where a sync takes longer than that, enough batches gather while it lasts. */
+    /** The maximum delay. If a sync takes longer than this, enough batches accumulate during the sync itself. */
     private static final long MAX_NANOS = TimeUnit.MICROSECONDS.toNanos(600);
 
-    /** Linux wakes a thread up to 50 us late: a shorter delay would not be one. */
+    /** The minimum delay. Linux wakes a thread up to 50 microseconds late, so a shorter delay cannot be honored. */
     private static final long MIN_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-    /** At most so many frames are taken without a delay before it is tried again. */
+    /** The maximum number of frames that are written without a delay before the delay is tried again. */
     private static final int MAX_SKIPPED = 64;
 
-    /** So many frames are taken without a delay after one that was in vain; doubles each time. */
+    /**
+     * The number of frames to write without a delay after a useless delay. The number doubles with each useless delay.
+     */
     private int skipped;
 
     private int toSkip;
 
     /**
-     * How long to wait before the next frame; 0 if not at all.
+     * Returns the nanoseconds to wait before the next frame, or 0 for no delay.
      *
-     * @param lastRecords how many records the last frame had
-     * @param lastNanos how long it took to be written and synced, which is what a frame less would save
+     * @param lastRecords the number of records in the previous frame
+     * @param lastNanos the time that writing and syncing the previous frame took, which is the time that avoiding one
+     *     frame would save
      */
     long nanos(long lastRecords, long lastNanos) {
         if (lastRecords < MIN_RECORDS || lastNanos < MIN_NANOS) {
@@ -43,7 +47,7 @@ final class CommitDelay {
         return Math.min(lastNanos, MAX_NANOS);
     }
 
-    /** The delay is over; {@code more} says whether batches came meanwhile. */
+    /** Records the outcome of a delay. {@code more} is true if batches arrived during the delay. */
     void ended(boolean more) {
         skipped = more ? 0 : Math.min(MAX_SKIPPED, Math.max(1, 2 * skipped));
         toSkip = skipped;

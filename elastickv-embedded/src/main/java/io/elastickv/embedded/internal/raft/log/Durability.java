@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.raft.log;
 
-/** What must have happened before a batch counts as durable. */
+/** The condition under which a batch counts as durable. */
 public enum Durability {
-    /** Written and synced to the disk: survives a power cut. */
+    /** The batch has been written and synced to disk, so it survives a power failure. */
     FSYNC,
-    /** Handed to the operating system: survives the end of the process, not a power cut. */
+    /** The batch has been passed to the operating system, so it survives a process crash but not a power failure. */
     MEMORY
 }

@@ -3,14 +3,16 @@ package io.elastickv.embedded.internal.raft.log;
 import io.elastickv.embedded.internal.common.GroupName;
 
 /**
- * The entries asked for are not in the log any more: a checkpoint holds what they did. Nothing is wrong with the log;
- * who lacks them needs the checkpoint. A read may also meet it when the base moved meanwhile.
+ * Thrown when the requested entries have been compacted, possibly while the read was in progress. The log is not
+ * damaged. A checkpoint contains the effects of the entries, so a replica that lacks the entries needs that checkpoint
+ * instead.
  */
 public final class EntriesGoneException extends IllegalArgumentException {
 
     private static final long serialVersionUID = 1L;
 
     EntriesGoneException(int groupId, long index, long firstIndex) {
-        super(GroupName.of(groupId) + ": asked for entry " + index + ", the first is " + firstIndex);
+        super(GroupName.of(groupId) + ": entry " + index + " has been compacted; the first available entry is "
+                + firstIndex);
     }
 }

@@ -7,8 +7,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a file through one buffer of fixed size, so that no length found in a file decides about an allocation here.
- * Not thread-safe.
+ * Reads a file through a single fixed-size buffer, so that a corrupt length in the file cannot cause a large
+ * allocation. This class is not thread-safe.
  */
 final class FileWindow {
 
@@ -21,22 +21,22 @@ final class FileWindow {
         buffer.limit(0);
     }
 
-    /** Continues with {@code newFile}; forgets what was read. */
+    /** Switches to {@code newFile} and discards the buffered bytes. */
     void open(NodeFile newFile) {
         file = newFile;
         start = 0;
         buffer.limit(0);
     }
 
-    /** What {@link #find} points into. */
+    /** Returns the buffer to which the results of {@link #find} refer. */
     ByteBuffer buffer() {
         return buffer;
     }
 
     /**
-     * Makes {@code length} bytes at {@code offset} available.
+     * Loads the {@code length} bytes at {@code offset} into the buffer, unless they are already buffered.
      *
-     * @return where in {@link #buffer()} they begin, or -1 if the file ends before them
+     * @return the position of the first byte in {@link #buffer()}, or -1 if the file ends before the last byte
      */
     int find(long offset, int length) throws IOException {
         long index = offset - start;
@@ -50,7 +50,7 @@ final class FileWindow {
         return (int) index;
     }
 
-    /** Adds {@code length} bytes at {@code offset} to {@code crc}; false if the file ends before. */
+    /** Adds the {@code length} bytes at {@code offset} to {@code crc}. Returns false if the file is too short. */
     boolean updateCrc(CRC32C crc, long offset, long length) throws IOException {
         long done = 0;
         while (done < length) {
@@ -65,7 +65,7 @@ final class FileWindow {
         return true;
     }
 
-    /** Copies the bytes at {@code offset} into {@code target}; false if the file ends before. */
+    /** Fills {@code target} with the bytes at {@code offset}. Returns false if the file is too short. */
     boolean copy(long offset, byte[] target) throws IOException {
         int done = 0;
         while (done < target.length) {
@@ -80,7 +80,10 @@ final class FileWindow {
         return true;
     }
 
-    /** How many bytes at {@code offset} the window holds now, after reading if it held none; 0 at the file's end. */
+    /**
+     * Returns the number of buffered bytes from {@code offset} onward, or 0 at the end of the file. Reads from the file
+     * if no such bytes are buffered.
+     */
     int available(long offset) throws IOException {
         int index = find(offset, 1);
         return index < 0 ? 0 : buffer.limit() - index;
@@ -89,14 +92,15 @@ final class FileWindow {
     private void fill(long offset, int needed) throws IOException {
         NodeFile source = file;
         if (source == null || needed > buffer.capacity()) {
-            throw new IllegalStateException("window of " + buffer.capacity() + " bytes asked for " + needed);
+            throw new IllegalStateException("cannot read " + needed + " bytes: no file is open, or the "
+                    + buffer.capacity() + "-byte buffer is too small");
         }
         buffer.clear();
         start = offset;
         boolean complete = false;
         try {
             while (buffer.hasRemaining() && source.read(buffer, offset + buffer.position()) > 0) {
-                // a read may be short
+                // A read may return fewer bytes than requested.
             }
             complete = true;
         } finally {

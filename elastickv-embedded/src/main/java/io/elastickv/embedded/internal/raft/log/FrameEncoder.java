@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Turns batches into the bytes of a frame, through one buffer: large payloads are never in memory twice. Not
- * thread-safe.
+ * Encodes batches as a frame and writes the frame through a single buffer, so that a large payload is never held in
+ * memory twice. This class is not thread-safe.
  */
 final class FrameEncoder {
 
@@ -24,7 +24,7 @@ final class FrameEncoder {
 
     private int recordMask;
 
-    /** Where the bytes in the buffer go. */
+    /** The file position to which the buffered bytes will be written. */
     private long bufferPosition;
 
     FrameEncoder(int bufferBytes) {
@@ -33,10 +33,11 @@ final class FrameEncoder {
     }
 
     /**
-     * Writes a frame at {@code position} of {@code file}, without syncing; gives the position behind it.
+     * Writes a frame at {@code position} in {@code file}, without syncing.
      *
-     * @param records how many there are in the batches, perhaps with {@link LogFormat#FRAME_BARRIER}
-     * @param recordsLength how many bytes they take
+     * @param records the number of records in the batches, optionally combined with {@link LogFormat#FRAME_BARRIER}
+     * @param recordsLength the total size of the records in bytes
+     * @return the file position after the frame
      */
     long write(
             NodeFile file,

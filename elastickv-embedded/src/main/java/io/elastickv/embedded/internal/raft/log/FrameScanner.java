@@ -7,7 +7,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Finds the frames in a segment's file and checks them, byte by byte, believing no length it reads. Not thread-safe.
+ * Finds and validates the frames in a segment file. The scanner verifies every length before using it. This class is
+ * not thread-safe.
  */
 final class FrameScanner {
 
@@ -16,7 +17,7 @@ final class FrameScanner {
     private SegmentHeader segment = new SegmentHeader(0, 0, 0, 0, 0, false);
     private long size;
 
-    // What check found out.
+    // The results of the last call to check.
     private String problem = "";
     private long problemOffset;
     private long frameEnd;
@@ -26,7 +27,7 @@ final class FrameScanner {
         window = new FileWindow(bufferBytes);
     }
 
-    /** Goes on with {@code file}, whose header is {@code header}. */
+    /** Switches to {@code file}, whose segment header is {@code header}. */
     void open(NodeFile file, SegmentHeader header) throws IOException {
         window.open(file);
         segment = header;
@@ -41,27 +42,36 @@ final class FrameScanner {
         return size;
     }
 
-    /** What is wrong with the frame that was checked last. */
+    /** Returns a description of the defect in the last checked frame. */
     String problem() {
         return problem;
     }
 
-    /** Where it is wrong. */
+    /** Returns the file offset of the defect in the last checked frame. */
     long problemOffset() {
         return problemOffset;
     }
 
-    /** Where the frame checked last ends; if it has no valid header, the next place where a frame could begin. */
+    /**
+     * Returns the offset at which the last checked frame ends. If that frame has no valid header, returns the next
+     * offset at which a frame could begin.
+     */
     long frameEnd() {
         return frameEnd;
     }
 
-    /** Whether all before the frame checked last was durable when it was written. */
+    /**
+     * Returns whether the last checked frame is a barrier, which means that all earlier frames were durable when it was
+     * written.
+     */
     boolean isBarrier() {
         return barrier;
     }
 
-    /** Whether a whole frame begins at {@code at}; the fields say where it ends, or what is wrong. */
+    /**
+     * Returns whether a complete, valid frame begins at offset {@code at}. Afterwards, {@link #frameEnd} and
+     * {@link #problem} provide the details.
+     */
     boolean check(long at) throws IOException {
         int index = window.find(at, LogFormat.FRAME_HEADER_BYTES);
         frameEnd = at + LogFormat.ALIGNMENT;
@@ -97,7 +107,9 @@ final class FrameScanner {
         return found == records || problem(at, "the frame has " + found + " records instead of " + records);
     }
 
-    /** The first header of a frame of this segment at or after {@code from}, or -1. */
+    /**
+     * Returns the offset of the first frame header of this segment at or after {@code from}, or -1 if there is none.
+     */
     long findFrame(long from, boolean barriersOnly) throws IOException {
         long at = (from + LogFormat.ALIGNMENT - 1) / LogFormat.ALIGNMENT * LogFormat.ALIGNMENT;
         for (; at + LogFormat.FRAME_HEADER_BYTES <= size; at += LogFormat.ALIGNMENT) {
@@ -111,7 +123,10 @@ final class FrameScanner {
         return -1;
     }
 
-    /** Behind the last byte from {@code from} on that is not zero; {@code from} if all are. */
+    /**
+     * Returns the offset after the last non-zero byte at or after {@code from}, or {@code from} if all remaining bytes
+     * are zero.
+     */
     long findDirtyEnd(long from) throws IOException {
         long dirtyEnd = from;
         long at = from;

@@ -9,9 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The batches that become durable together, on their way: written as one frame, synced once, shown in their groups,
- * completed in order. Where the heap is full this ends in an {@link OutOfMemoryError}; whoever has the
- * {@link WriterRole} then calls it again, and it goes on where it was. Of who has the role.
+ * A group commit, which makes several batches durable together. The batches are written as one frame, synced once,
+ * published to their groups' logs, and completed in order. If the heap is full, {@link #run} throws an
+ * {@link OutOfMemoryError}, and the next call resumes at the same step. Only the thread that holds the
+ * {@link WriterRole} may use this class, unless a method states otherwise.
  */
 final class GroupCommit {
 
@@ -20,8 +21,8 @@ final class GroupCommit {
     private static final long UNWRITTEN = -1;
 
     /**
-     * A frame of so many bytes takes its time because of its size. A disk that syncs smaller ones without a pause is
-     * not saturated: more load would only make them larger.
+     * The frame size from which the write time is dominated by disk bandwidth. A disk that continuously syncs smaller
+     * frames is not saturated, because more load would only make the frames larger.
      */
     private static final long BULK_BYTES = 256 << 10;
 
@@ -38,15 +39,15 @@ final class GroupCommit {
     private boolean mustSync;
     private boolean mayFree;
 
-    /** Where the first record is, once all are written. */
+    /** The position of the first record, once the frame has been written. */
     private long position = UNWRITTEN;
 
-    /** Whether it is known how it ended: {@link #failure} says how. */
+    /** Whether the outcome of the write is known. If so, {@link #failure} holds the error, or null on success. */
     private boolean ended;
 
     private @Nullable Throwable failure;
 
-    /** So many batches were told. */
+    /** The number of batches whose completions have been called. */
     private int completed;
 
     private long lastRecords;
@@ -64,17 +65,19 @@ final class GroupCommit {
         stats = new NodeLogStats(segments.fsyncs(), 0, 0, 0, 0, 0);
     }
 
-    /** Any thread. */
+    /** Returns the log's counters. May be called from any thread. */
     NodeLogStats stats() {
         return stats;
     }
 
-    /** Any thread. */
+    /**
+     * Returns the total time spent on writing frames of at least {@link #BULK_BYTES}. May be called from any thread.
+     */
     long saturatedNanos() {
         return saturatedNanos.get();
     }
 
-    /** What was written so far does not count. */
+    /** Resets the counters so that they exclude the frames written so far. */
     void resetStats() {
         stats = new NodeLogStats(segments.fsyncs(), 0, 0, 0, 0, 0);
     }
@@ -91,42 +94,42 @@ final class GroupCommit {
         return frame.isEmpty();
     }
 
-    /** Whether batches may still be added: not once the frame is written. */
+    /** Returns whether batches may still be added, which is the case until the frame is written. */
     boolean isOpen() {
         return position == UNWRITTEN && !ended;
     }
 
-    /** How many records there are. */
+    /** Returns the number of records in the added batches. */
     long records() {
         return records;
     }
 
-    /** The bytes that the records take in the log. */
+    /** Returns the number of bytes that the records occupy in the log. */
     long recordsLength() {
         return recordsLength;
     }
 
     /**
-     * Whether what is here will most likely be durable in a moment: the disk is quick, and there is no segment to be
-     * prepared before or freed after it.
+     * Returns whether this frame is likely to become durable quickly. The disk must have been fast recently, and no
+     * segment may need to be prepared before the write or freed after it.
      */
     boolean isQuick(boolean starved) {
         return !mayFree
                 && segments.isPrepared(recordsLength, mustSync)
-                && (starved ? pace.isBearable() : pace.isQuick(nanos.getAsLong()));
+                && (starved ? pace.isTolerable() : pace.isQuick(nanos.getAsLong()));
     }
 
-    /** What the last frame took to be written and synced. */
+    /** Returns the time that writing and syncing the previous frame took. */
     long lastNanos() {
         return pace.lastNanos();
     }
 
-    /** How many records the last frame had. */
+    /** Returns the number of records in the previous frame. */
     long lastRecords() {
         return lastRecords;
     }
 
-    /** Writes what is here and tells those who wait for it. */
+    /** Writes the added batches and calls their completions. */
     void run() {
         if (!ended) {
             failure = log.failure();
@@ -139,9 +142,9 @@ final class GroupCommit {
             LogBatch batch = frame.get(completed);
             completed++;
             try {
-                tell(batch, failure);
+                complete(batch, failure);
             } catch (OutOfMemoryError e) {
-                completed--; // it could not be handed over, and somebody waits for it
+                completed--; // The notification was not delivered and must be retried.
                 throw e;
             }
         }
@@ -157,7 +160,7 @@ final class GroupCommit {
         completed = 0;
     }
 
-    /** Null, or why nothing more can be written. */
+    /** Writes and publishes the frame. Returns null on success, or the failure that has poisoned the log. */
     private @Nullable Throwable write() {
         try {
             if (position == UNWRITTEN) {
@@ -187,7 +190,7 @@ final class GroupCommit {
         }
     }
 
-    /** Adds what was written to the figures. */
+    /** Adds the written frame to the counters. */
     private void count() {
         try {
             stats = new NodeLogStats(
@@ -198,16 +201,16 @@ final class GroupCommit {
                     stats.bytes() + LogFormat.FRAME_HEADER_BYTES + recordsLength,
                     files.recycled());
         } catch (OutOfMemoryError e) {
-            LOG.trace("figures without this frame", e);
+            LOG.trace("out of memory; the log's counters omit this frame", e);
         }
     }
 
     /**
-     * Tells who waits for the batch how it ended.
+     * Calls the batch's completion with the outcome of the write.
      *
-     * @throws OutOfMemoryError if there was no memory to take the news: then again
+     * @throws OutOfMemoryError if the completion ran out of memory; the caller must then call this method again
      */
-    static void tell(LogBatch batch, @Nullable Throwable failure) {
+    static void complete(LogBatch batch, @Nullable Throwable failure) {
         try {
             if (failure == null) {
                 batch.completion().durable();
@@ -223,9 +226,9 @@ final class GroupCommit {
 
     private static void report(Throwable thrown) {
         try {
-            LOG.error("the completion of a batch threw", thrown);
+            LOG.error("the completion callback of a log batch threw an exception", thrown);
         } catch (OutOfMemoryError e) {
-            // The batch was told: it must not look as if it was not.
+            // The completion has run. Propagating this error would cause a second call.
         }
     }
 }

@@ -6,9 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the records of a frame to the logs of their groups: before it is written, to see that they fit; once it is
- * durable, to show them. Where the heap is full both end in an {@link OutOfMemoryError}; called again with the same
- * frame, they go on where they were, as each batch knows how far it got. Of who has the {@link WriterRole}.
+ * Passes the records of a frame to the logs of their groups. The records are validated before the frame is written, and
+ * are made visible once the frame is durable. Both steps throw an {@link OutOfMemoryError} if the heap is full. Each
+ * batch tracks its own progress, so a repeated call with the same frame resumes at the same record. Only the thread
+ * that holds the {@link WriterRole} may use this class.
  */
 final class GroupPublisher {
 
@@ -19,9 +20,9 @@ final class GroupPublisher {
     }
 
     /**
-     * Takes the records as the next ones of their groups.
+     * Validates the records and adds them to the pending state of their groups.
      *
-     * @throws LogMisuseException if one does not follow what is there
+     * @throws LogMisuseException if a record is inconsistent with its group's earlier records
      */
     void accept(List<LogBatch> frame) {
         for (int i = 0; i < frame.size(); i++) {
@@ -52,7 +53,7 @@ final class GroupPublisher {
         }
     }
 
-    /** Shows the records, the first of which is at {@code position}, in the groups, in order. */
+    /** Makes the records visible in their groups, in order. The first record is stored at {@code position}. */
     void publish(List<LogBatch> frame, long position) {
         long next = position;
         for (int i = 0; i < frame.size(); i++) {
@@ -75,7 +76,7 @@ final class GroupPublisher {
             if (group != null) {
                 group.publish(batch, end);
             } else {
-                batch.shown(end); // by nobody: they are the node's own
+                batch.shown(end); // Node records belong to no group.
             }
         }
     }

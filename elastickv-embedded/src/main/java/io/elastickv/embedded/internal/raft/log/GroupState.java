@@ -5,35 +5,46 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one group, as its log records give it. The same rules judge a batch before it is written and a log that
- * is read back: term and vote only go forward, entries leave no gap, replace only what is above the commit index, and
- * their terms never fall; a base never goes back behind what is committed.
+ * The state of one group that results from its log records. The same rules validate a batch before it is written and
+ * the log when it is replayed:
  *
- * <p>A log whose oldest segments are freed is read from the middle. Until a record says where the group stands, it is
- * <em>adrift</em>: what is not known of it was in the freed segments, and so is at or below the base it will have in
- * the end. Entries may then begin anywhere, and even skip some: what they skip was freed, and so were those before.
- * {@link #settle} checks in the end that nothing is missing above the base. Not thread-safe.
+ * <ul>
+ *   <li>The term never decreases, and the vote never changes within a term.
+ *   <li>Entries leave no gaps, replace only entries above the commit index, and have non-decreasing terms.
+ *   <li>A base (the index up to which entries are compacted) never contradicts committed entries.
+ * </ul>
+ *
+ * <p>If the oldest segments have been freed, the replay starts in the middle of the log. The group is then
+ * <em>unanchored</em> until a base record establishes its position. The missing records were in the freed segments, so
+ * they are at or below the group's final base. While the group is unanchored, its entries may start at any index. They
+ * may even skip indexes, because the skipped entries and all earlier entries were freed. At the end of the replay,
+ * {@link #settle} checks that no entry above the base is missing.
+ *
+ * <p>This class is not thread-safe.
  */
 final class GroupState {
 
     final TermRuns terms;
     HardState hardState;
 
-    /** Entries up to this index are gone. */
+    /** The index up to which the entries have been compacted. */
     long base;
 
-    /** The term of the entry at {@link #base}, 0 if that is 0. */
+    /** The term of the entry at {@link #base}, or 0 if the base is 0. */
     long baseTerm;
 
-    /** The first entry there is; {@code base + 1}, unless adrift. */
+    /** The index of the first entry, which is {@code base + 1} unless the group is unanchored. */
     long firstIndex;
 
-    /** {@code firstIndex - 1} if there is no entry. */
+    /** The index of the last entry, or {@code firstIndex - 1} if there are no entries. */
     long lastIndex;
 
     long commitIndex;
 
-    /** Not cut off from what an entry says, but begun with it: its positions and configurations go too. */
+    /**
+     * Whether the last appended entry started a new sequence and discarded all earlier entries. The caller must then
+     * discard the positions and configurations of those entries too.
+     */
     boolean restarted;
 
     private boolean adrift;
@@ -59,7 +70,7 @@ final class GroupState {
         return copy;
     }
 
-    /** Before the first record of a log that is read from the middle. */
+    /** Records that the replay starts in the middle of the log. Must be called before the first record is applied. */
     void setAdrift() {
         adrift = true;
     }
@@ -68,7 +79,10 @@ final class GroupState {
         return lastIndex >= firstIndex;
     }
 
-    /** Takes over the entry, and forgets all entries from its index on; or says why it must not be. */
+    /**
+     * Appends an entry, replacing any entries from its index onward. Returns null on success, or otherwise the reason
+     * why the entry is invalid.
+     */
     @Nullable
     String append(long index, long term) {
         restarted = adrift && index > 0 && (index < firstIndex || index > lastIndex + 1);
@@ -95,16 +109,16 @@ final class GroupState {
         return null;
     }
 
-    /** Whether a base at {@code index} leaves nothing of the entries there are. */
+    /** Returns whether a base with the given index and term discards all existing entries. */
     boolean baseReplacesAll(long index, long term) {
         return index > lastIndex || (index > base && terms.termAt(index) != term);
     }
 
-    /** Takes over the base, or says why it must not be. */
+    /** Applies a base. Returns null on success, or otherwise the reason why the base is invalid. */
     @Nullable
     String base(long index, long term, boolean replacesAll) {
         if (index < 0 || (index > 0 && term < 1)) {
-            return "base " + index + " of term " + term;
+            return "base " + index + " of term " + term + " is invalid";
         }
         if (replacesAll && !(index == base && term == baseTerm && !hasEntries())) {
             if (index <= commitIndex) {
@@ -119,20 +133,20 @@ final class GroupState {
             return "base " + index + " of term " + term + " fits none of the entries " + firstIndex + " to "
                     + lastIndex;
         } else if (hasEntries() && index < firstIndex - 1) {
-            setBase(index, term); // adrift: a later one, or an earlier entry, must close the gap
+            setBase(index, term); // Still unanchored: a later base or an earlier entry must close the gap.
             return null;
         } else if (hasEntries()) {
             adrift = false;
         } else {
             lastIndex = index;
         }
-        terms.beginAt(index, term); // first, as there may be no memory for it
+        terms.beginAt(index, term); // Done first because it allocates and may run out of memory.
         setBase(index, term);
         firstIndex = index + 1;
         return null;
     }
 
-    /** Whether a base that is said to be one of the entries, or the base already, is none. */
+    /** Returns whether a base that claims to match an existing entry or the current base does not match. */
     private boolean contradicts(long index, long term) {
         if (index == base) {
             return term != baseTerm;
@@ -149,7 +163,7 @@ final class GroupState {
         commitIndex = Math.max(commitIndex, index);
     }
 
-    /** When all is read: from here on nothing is adrift; or says what is missing. */
+    /** Finishes the replay and anchors the group. Returns null, or a description of the missing entries. */
     @Nullable
     String settle() {
         if (base > 0 && firstIndex == base + 1) {
@@ -161,7 +175,7 @@ final class GroupState {
                 : "entries " + (base + 1) + " to " + (firstIndex - 1) + " are missing before entry " + firstIndex;
     }
 
-    /** Takes over term and vote, or says why it must not be. */
+    /** Applies a term and vote. Returns null on success, or otherwise the reason why they are invalid. */
     @Nullable
     String hardState(HardState next) {
         String vote = hardState.votedFor();
@@ -175,7 +189,7 @@ final class GroupState {
         return null;
     }
 
-    /** A hint: it never falls and never points behind the last entry. */
+    /** Advances the commit index, which is only a hint. The index never decreases and never exceeds the last entry. */
     void commit(long index) {
         commitIndex = Math.max(commitIndex, Math.min(index, lastIndex));
     }

@@ -7,15 +7,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the log wait out a full heap and then resume. The application and the log share the heap, so that any of their
- * requests may have filled it, and most often a moment later there is room again. For one thread.
+ * Lets the log pause while the heap is full and resume afterwards. The log shares the heap with the application, so any
+ * request may fill the heap, and memory usually becomes available again shortly afterwards. Each instance is used by
+ * one thread.
  */
 final class HeapShortage {
 
     private static final Logger LOG = LoggerFactory.getLogger(HeapShortage.class);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
-    /** More than what is needed for the next segment. */
+    /** An amount of memory that is more than enough to create the next segment. */
     private static final int SOME_BYTES = 256 << 10;
 
     private final String node;
@@ -25,7 +26,7 @@ final class HeapShortage {
         this.node = node;
     }
 
-    /** An allocation has failed: waits for a moment. */
+    /** Pauses briefly after a failed allocation, and logs a rate-limited warning. */
     void await(OutOfMemoryError shortage) {
         LockSupport.parkNanos(this, PAUSE_NANOS);
         long now = System.nanoTime();
@@ -33,22 +34,22 @@ final class HeapShortage {
             warnedNanos = now;
             try {
                 LOG.warn(
-                        "node {}: the log waits for memory ({}); give the JVM more heap, or accept less at a time:"
+                        "node {}: the log is paused because the heap is full ({}); increase the heap or lower"
                                 + " maxPendingBytes",
                         node,
                         shortage.getMessage());
             } catch (OutOfMemoryError again) {
-                // It is said later, if there is still need.
+                // The warning is logged later if the shortage persists.
             }
         }
     }
 
     /**
-     * Makes sure that there is some memory now, before something begins that must not be left half done.
+     * Checks that some heap is available, before an operation that must not be left half finished.
      *
-     * @throws OutOfMemoryError if there is none
+     * @throws OutOfMemoryError if the heap is full
      */
-    @SuppressWarnings("ReachabilityFenceUsage") // only so that the allocation is not optimised away
+    @SuppressWarnings("ReachabilityFenceUsage") // Prevents the allocation from being optimized away.
     static void requireSome() {
         Reference.reachabilityFence(new byte[SOME_BYTES]);
     }

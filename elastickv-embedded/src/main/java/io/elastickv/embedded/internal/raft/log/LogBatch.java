@@ -8,33 +8,40 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one iteration of an event loop wants durable, for as many groups as it serves: written all or nothing, in the
- * order of the calls. Built by one thread, given to {@link NodeLog#submit} once, not touched afterwards; payloads
- * belong to the log until the completion is called.
+ * The records that one event-loop iteration needs to make durable, for any number of groups. The records are written
+ * atomically and in the order in which they were added.
+ *
+ * <p>One thread builds the batch and passes it to {@link NodeLog#submit} once. The batch must not be modified
+ * afterwards. The log owns the payloads until the completion is called.
  */
 public final class LogBatch {
 
     /**
-     * Called exactly once, on the thread that has written the batch: the log's own, or one in
-     * {@link NodeLog#commitHere}; must neither block nor throw. Only if there was no memory to take the news, for which
-     * it throws an {@link OutOfMemoryError} and does nothing else, it is called again.
+     * Receives the outcome of a batch. The completion is called on the thread that wrote the batch, which is either the
+     * log's writer thread or a caller of {@link NodeLog#commitHere}. An implementation must not block or throw.
+     *
+     * <p>The completion is called exactly once, with one exception. If an implementation runs out of memory, it may
+     * throw an {@link OutOfMemoryError} without any other effect, and it is then called again.
      */
     public interface Completion {
 
         /**
-         * All of the batch, and of every batch submitted before it, is durable: with {@link Durability#MEMORY} only
-         * term, vote, members and removal outlast the operating system.
+         * Called when this batch and all batches submitted before it are durable. With {@link Durability#MEMORY}, only
+         * terms, votes, configurations and group removals are guaranteed to survive an operating system crash.
          */
         void durable();
 
-        /** Whether any of the batch will be found after a restart is unknown; nothing more will become durable. */
+        /**
+         * Called when the log has failed or is closed. The batch may or may not be present after a restart, and no
+         * later batch will become durable.
+         */
         void failed(Throwable cause);
     }
 
     private final Completion completion;
     private int size;
     private int[] groupIds = new int[8];
-    /** A LogEntry, a HardState, a Base, a Control, a NodeRecord, or null for a commit index. */
+    /** Each item is a LogEntry, HardState, Base, MemoryLost, Control or NodeRecord, or null for a commit index. */
     private @Nullable Object[] items = new @Nullable Object[8];
 
     private int[] payloadLengths = new int[8];
@@ -45,18 +52,23 @@ public final class LogBatch {
     private boolean mayFree;
     private boolean submitted;
 
-    /** Set and used by who has the {@link WriterRole}; null for a record of the node's. */
+    /**
+     * The group of each record, or null for a node record. Only the holder of the {@link WriterRole} accesses this
+     * field and the following fields.
+     */
     @Nullable
     GroupLog[] groups = new @Nullable GroupLog[0];
 
-    /** So many items were found to fit; of who has the role, too, like what follows. */
+    /** The number of records that have passed validation. */
     int accepted;
-    /** So many items are shown in the groups, and where the next one is. */
+    /**
+     * The number of records that are visible in their groups. {@link #position} is the log position of the next record.
+     */
     int published;
 
     long position;
 
-    /** Of batches that nobody waits for. */
+    /** The completion for batches whose outcome is not needed. */
     public static final Completion UNAWAITED = new Completion() {
         @Override
         public void durable() {}
@@ -69,7 +81,7 @@ public final class LogBatch {
         this.completion = completion;
     }
 
-    /** Term and vote of a group, one record. */
+    /** Adds a group's term and vote as a single record. */
     public LogBatch add(int groupId, HardState hardState) {
         String vote = hardState.votedFor();
         append(groupId, hardState, vote == null ? 0 : vote.getBytes(StandardCharsets.UTF_8).length);
@@ -77,17 +89,18 @@ public final class LogBatch {
         return this;
     }
 
-    /** An entry of a group; replaces the entry at its index and all after it. */
+    /** Adds an entry of a group. The entry replaces any existing entries from its index onward. */
     public LogBatch add(int groupId, LogEntry entry) {
         append(groupId, entry, entry.payload().length);
-        // Who forgot a change of the members might take itself for the only voter again, and lead beside the others.
+        // A member that lost a configuration change might consider itself the only voter again and become a second
+        // leader.
         mustSync |= entry.kind() == EntryKind.CONFIGURATION;
         return this;
     }
 
     /**
-     * How far the group is committed: only a hint that saves work after a restart. The entries up to there must have
-     * been added before, to this batch or to one that was submitted.
+     * Adds a group's commit index, which is only a hint that saves work after a restart. The entries up to that index
+     * must already have been added to this batch or to a submitted batch.
      */
     public LogBatch addCommit(int groupId, long commitIndex) {
         append(groupId, null, 0);
@@ -99,10 +112,10 @@ public final class LogBatch {
     }
 
     /**
-     * The group's entries up to {@code index}, whose term was {@code term}, are gone: they are in a durable checkpoint.
-     * If the log has that entry, what follows it stays; otherwise (a snapshot was installed) everything goes, and the
-     * log goes on after {@code index}. The commit index is {@code index} at least. Without effect if the base is there
-     * already.
+     * Adds a base record, which discards the group's entries up to {@code index} because a durable checkpoint covers
+     * them. If the log contains the entry with the given index and term, the later entries are kept. Otherwise a
+     * snapshot was installed: all entries are discarded, and the log continues after {@code index}. The commit index is
+     * raised to at least {@code index}. The record has no effect if the base has already reached {@code index}.
      */
     public LogBatch addBase(int groupId, long index, long term) {
         append(groupId, new Base(index, term), 0);
@@ -110,7 +123,10 @@ public final class LogBatch {
         return this;
     }
 
-    /** The group's replica left this node: nothing of it stays. If it ever comes back it is new, term and vote too. */
+    /**
+     * Adds a record that deletes all state of a group, because its replica has left this node. If the group returns
+     * later, it starts without entries, term or vote.
+     */
     public LogBatch addRemoved(int groupId) {
         append(groupId, Control.REMOVED, 0);
         mayFree = true;
@@ -119,8 +135,8 @@ public final class LogBatch {
     }
 
     /**
-     * The group may have acknowledged entries, of terms up to {@code upToTerm}, that it does not have any more; see
-     * {@link GroupLog#forgottenUpToTerm}.
+     * Adds a record which states that the replica may have lost acknowledged entries of terms up to {@code upToTerm};
+     * see {@link GroupLog#forgottenUpToTerm}.
      */
     public LogBatch addMemoryLost(int groupId, long upToTerm) {
         append(groupId, new MemoryLost(upToTerm), 0);
@@ -129,15 +145,15 @@ public final class LogBatch {
     }
 
     /**
-     * The group, whose memory was lost (see {@link GroupLog#memoryLost}), has again all that it may have acknowledged.
-     * Without effect on others.
+     * Adds a record which states that the replica has recovered all entries that it may have acknowledged. The record
+     * has no effect unless {@link GroupLog#memoryLost} is true.
      */
     public LogBatch addMemoryRecovered(int groupId) {
         append(groupId, Control.MEMORY_RECOVERED, 0);
         return this;
     }
 
-    /** {@link #addBase}; the writer finds out which of its two meanings it has. */
+    /** The record of {@link #addBase}. The writer determines whether the record replaces all entries. */
     static final class Base {
         final long index;
         final long term;
@@ -149,16 +165,19 @@ public final class LogBatch {
         }
     }
 
-    /** Records that say nothing but that. */
+    /** Records that carry no data. */
     enum Control {
         REMOVED,
         MEMORY_RECOVERED
     }
 
-    /** See {@link #addMemoryLost}. */
+    /** The record of {@link #addMemoryLost}. */
     record MemoryLost(long upToTerm) {}
 
-    /** A record of the node's, not of a group's: {@link LogFormat#RECORD_START} or {@link LogFormat#RECORD_MARK}. */
+    /**
+     * A record that belongs to the node and not to a group. Its kind is {@link LogFormat#RECORD_START} or
+     * {@link LogFormat#RECORD_MARK}.
+     */
     record NodeRecord(byte kind, byte code, long index, String text) {}
 
     LogBatch add(NodeRecord item) {
@@ -167,12 +186,14 @@ public final class LogBatch {
         return this;
     }
 
-    /** Whether entries go with it. */
+    /** Returns whether this batch discards entries, which may allow segments to be freed. */
     boolean mayFree() {
         return mayFree;
     }
 
-    /** Whether it must be durable in every mode before its completion is called. */
+    /**
+     * Returns whether this batch must be synced before its completion is called, even with {@link Durability#MEMORY}.
+     */
     boolean mustSync() {
         return mustSync;
     }
@@ -181,12 +202,12 @@ public final class LogBatch {
         return size == 0;
     }
 
-    /** How many records there are. */
+    /** Returns the number of records. */
     public int size() {
         return size;
     }
 
-    /** The bytes the records take in the log. */
+    /** Returns the number of bytes that the records occupy in the log. */
     public long recordsLength() {
         return recordsLength;
     }
@@ -212,7 +233,7 @@ public final class LogBatch {
         return LogFormat.recordBytes(payloadLengths[i]);
     }
 
-    /** The next items up to {@code end - 1} count as shown. */
+    /** Marks the records before index {@code end} as published. */
     void shown(int end) {
         while (published < end) {
             position += recordBytes(published);
@@ -237,8 +258,8 @@ public final class LogBatch {
         }
         long length = recordsLength + LogFormat.recordBytes(payloadLength);
         if (length > LogFormat.MAX_BATCH_BYTES) {
-            throw new IllegalArgumentException("the batch would have " + length + " bytes, at most "
-                    + LogFormat.MAX_BATCH_BYTES + " are possible");
+            throw new IllegalArgumentException("the batch would have " + length + " bytes, but the limit is "
+                    + LogFormat.MAX_BATCH_BYTES + " bytes");
         }
         if (size == items.length) {
             groupIds = Arrays.copyOf(groupIds, size * 2);

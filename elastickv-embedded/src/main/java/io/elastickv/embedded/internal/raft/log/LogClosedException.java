@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
-/** The log was closed before the batch or the read could be served. */
+/** Indicates that the log was closed before it could process a batch or a read. */
 public final class LogClosedException extends LogException {
 
     LogClosedException(String message) {

@@ -2,7 +2,10 @@ package io.elastickv.embedded.internal.raft.log;
 
 import java.nio.file.Path;
 
-/** Data that was acknowledged as durable is damaged or missing. Never thrown for the torn end that a crash leaves. */
+/**
+ * Indicates that data which was acknowledged as durable is corrupt or missing. This exception is never thrown for the
+ * incomplete last write that a crash leaves behind.
+ */
 public final class LogCorruptException extends LogException {
 
     private final Path file;
@@ -16,17 +19,17 @@ public final class LogCorruptException extends LogException {
         this.remedy = remedy;
     }
 
-    /** The damaged file. */
+    /** Returns the corrupt file. */
     public Path file() {
         return file;
     }
 
-    /** Where the damage was noticed, in bytes from the beginning of the file. */
+    /** Returns the offset at which the corruption was detected, in bytes from the start of the file. */
     public long offset() {
         return offset;
     }
 
-    /** What the operator may do. */
+    /** Returns the instructions for the operator. */
     public String remedy() {
         return remedy;
     }

@@ -6,32 +6,41 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes on disk, version 2; described in {@code docs/formats.md}, pinned by golden tests. All numbers are
- * big-endian. The CRC is CRC-32C (Castagnoli, RFC 3720), which the JVM computes with the processor's instruction.
+ * Defines version 2 of the log's on-disk format, which {@code docs/formats.md} describes and golden-byte tests pin. All
+ * numbers are big-endian. The checksum is CRC-32C (Castagnoli, RFC 3720), which the JVM computes with a hardware
+ * instruction.
  */
 final class LogFormat {
 
     static final int VERSION = 2;
 
-    /** "EKVWAL\r\n": the line end shows a transfer in text mode. */
+    /** The bytes "EKVWAL\r\n". The line ending detects a file that was transferred in text mode. */
     static final long SEGMENT_MAGIC = 0x454b5657414c0d0aL;
 
-    /** The header has a block of its own (4096: the largest sector in use), which is never written again. */
+    /**
+     * The size of the header's block, which is the largest sector size in common use. The block holds no other data, so
+     * appending frames never rewrites it.
+     */
     static final int SEGMENT_HEADER_BYTES = 4096;
 
-    /** How much of the header's block is in use. */
+    /** The number of bytes of the header's block that are in use. */
     static final int SEGMENT_HEADER_USED = 64;
 
-    /** The file had another life before: behind the last frame are bytes of that, not zeros. */
+    /**
+     * Marks a segment that reuses the file of a freed segment. The bytes after the last frame are stale data, not
+     * zeros.
+     */
     static final int FLAG_RECYCLED = 1;
 
-    /** "EKVF". */
+    /** The bytes "EKVF". */
     static final int FRAME_MAGIC = 0x454b5646;
 
     static final int FRAME_HEADER_BYTES = 40;
     static final int RECORD_HEADER_BYTES = 32;
 
-    /** Frames and records begin at multiples of this, so that looking for a frame may step by it. */
+    /**
+     * Frames and records begin at multiples of this value, so a search for a frame can advance in steps of this size.
+     */
     static final int ALIGNMENT = 8;
 
     static final byte RECORD_ENTRY = 1;
@@ -41,12 +50,14 @@ final class LogFormat {
     static final byte RECORD_REMOVED = 5;
     static final byte RECORD_MEMORY = 6;
 
-    /** The last two belong to the node, not to a group. */
+    /** This record kind and the next one belong to the node, not to a group. */
     static final byte RECORD_START = 7;
 
     static final byte RECORD_MARK = 8;
 
-    /** In place of an entry's kind: what becomes of the entries behind a base. */
+    /**
+     * The codes of a base record, stored in place of the entry kind. They specify whether the later entries are kept.
+     */
     static final byte BASE_KEEPS_SUFFIX = 0;
 
     static final byte BASE_REPLACES_ALL = 1;
@@ -57,22 +68,25 @@ final class LogFormat {
     static final byte MARK_CLOSED = 2;
     static final byte MARK_CONTINUED = 3;
 
-    /** In the count of a frame's records: all before the frame was durable when it was written. */
+    /**
+     * A flag in a frame's record count. The flag means that all earlier frames were durable when this frame was
+     * written.
+     */
     static final int FRAME_BARRIER = 1 << 31;
 
-    /** In place of an entry's kind: a hard state without, and with, a vote. */
+    /** The codes of a hard state record, stored in place of the entry kind. They specify whether a vote is present. */
     static final byte VOTE_NONE = 0;
 
     static final byte VOTE_PRESENT = 1;
 
     static final int MAX_RECORD_BYTES = 1 << 29;
 
-    /** One batch is one frame, whose length is an int. */
+    /** The maximum size of a batch. A batch must fit into one frame, whose length is an {@code int}. */
     static final long MAX_BATCH_BYTES = 1L << 30;
 
     static final long MAX_SEGMENT_BYTES = 16L << 30;
 
-    /** The lowest number a segment can have. */
+    /** The sequence number of the first segment. */
     static final long FIRST_SEGMENT = 1;
 
     private static final String SUFFIX = ".wal";
@@ -81,11 +95,11 @@ final class LogFormat {
     private LogFormat() {}
 
     /**
-     * The head of a segment.
+     * The header of a segment.
      *
-     * @param previousEnd where the last frame of the segment before this one ends: 0 in the first
-     * @param previousSalt the salt of the segment before this one: 0 in the first
-     * @param start the oldest segment that was needed when this one was created
+     * @param previousEnd the offset at which the previous segment's last frame ends, or 0 in the first segment
+     * @param previousSalt the salt of the previous segment, or 0 in the first segment
+     * @param start the oldest segment that was still needed when this segment was created
      */
     record SegmentHeader(long sequence, long salt, long previousEnd, long previousSalt, long start, boolean recycled) {}
 
@@ -93,17 +107,17 @@ final class LogFormat {
         return String.format("%016x%s", sequence, SUFFIX);
     }
 
-    /** The name of a file that is to become a segment, or to be one again. */
+    /** Returns the name of a spare file, which is a new or freed file that will become a segment. */
     static String spareName(long sequence) {
         return String.format("%016x%s", sequence, SPARE_SUFFIX);
     }
 
-    /** The number in a segment's file name, or -1 if the file is none of ours. */
+    /** Returns the sequence number in a segment's file name, or -1 if the name is not that of a segment. */
     static long sequence(String fileName) {
         return number(fileName, SUFFIX);
     }
 
-    /** Whether the file is no segment now, but was one or is to become one. */
+    /** Returns whether the name is that of a spare file. */
     static boolean isSpare(String fileName) {
         return number(fileName, SPARE_SUFFIX) >= 0;
     }
@@ -120,7 +134,7 @@ final class LogFormat {
         }
     }
 
-    /** Writes the used part of the header at the beginning of {@code block}. */
+    /** Writes the header's fields and checksum to the start of {@code block}. */
     static void putSegmentHeader(ByteBuffer block, SegmentHeader header, CRC32C crc) {
         block.putLong(0, SEGMENT_MAGIC);
         block.putInt(8, VERSION);
@@ -134,9 +148,9 @@ final class LogFormat {
     }
 
     /**
-     * The header that {@code block} begins with, or null if it is not a whole one.
+     * Returns the header at the start of {@code block}, or null if the header is incomplete or corrupt.
      *
-     * @throws LogFormatException if it is whole and of another version
+     * @throws LogFormatException if the header is intact but has an unsupported version or flags
      */
     static @Nullable SegmentHeader segmentHeader(ByteBuffer block, Path file, CRC32C crc) {
         if (block.limit() < SEGMENT_HEADER_USED
@@ -171,7 +185,9 @@ final class LogFormat {
         target.putInt(crc(crc, target, start, 36));
     }
 
-    /** Whether a frame of this segment and this offset begins at {@code index} of {@code buffer}. */
+    /**
+     * Returns whether {@code buffer} has, at {@code index}, a valid frame header for the given segment and file offset.
+     */
     static boolean isFrameHeader(ByteBuffer buffer, int index, long sequence, long offset, CRC32C crc) {
         return buffer.getInt(index) == FRAME_MAGIC
                 && buffer.getLong(index + 8) == sequence
@@ -181,14 +197,14 @@ final class LogFormat {
                 && buffer.getInt(index + 4) % ALIGNMENT == 0;
     }
 
-    /** The bytes a record with such a payload takes. */
+    /** Returns the size on disk of a record with the given payload length. */
     static long recordBytes(long payloadLength) {
         return RECORD_HEADER_BYTES + (payloadLength + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
     }
 
     /**
-     * What a record's CRC is mixed with: a record of an earlier life of the file, at the very place where one of a torn
-     * frame would be, must not pass for it.
+     * Returns the mask that is XORed into each record's checksum. In a reused file, a stale record may lie exactly
+     * where a record of a torn frame was expected. The mask ensures that the stale record fails the checksum.
      */
     static int recordMask(long salt) {
         return Long.hashCode(salt);

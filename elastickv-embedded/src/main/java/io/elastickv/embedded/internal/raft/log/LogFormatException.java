@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.raft.log;
 
 import java.nio.file.Path;
 
-/** The log is of a format version that this one does not read, or holds something that it does not know. */
+/** Indicates that the log has a format version, or contains a record, that this release cannot read. */
 public final class LogFormatException extends LogException {
 
     private static final String NEWER = "Start the version that wrote it, or a newer one.";
@@ -18,21 +18,20 @@ public final class LogFormatException extends LogException {
         this.file = file;
     }
 
-    /** A segment's version or flags are not those known here. */
+    /** Returns the exception for a segment with an unsupported version or flags. */
     static LogFormatException version(Path file, int version, int flags) {
-        String what = "the segment has format version " + version + " (flags " + flags + "), known is version "
-                + LogFormat.VERSION;
+        String what = "the segment has format version " + version + " (flags " + flags
+                + "), but this release reads version " + LogFormat.VERSION;
         return new LogFormatException(
                 file,
                 what,
                 version < LogFormat.VERSION
-                        ? "It is older than the first released format: keep a copy, then let an empty"
-                                + " node take this one's"
-                                + " place."
+                        ? "That is older than the first released format. Keep a copy of the directory, then"
+                                + " replace this node with an empty node."
                         : NEWER);
     }
 
-    /** The file that could not be understood. */
+    /** Returns the file that could not be read. */
     public Path file() {
         return file;
     }

@@ -1,8 +1,9 @@
 package io.elastickv.embedded.internal.raft.log;
 
 /**
- * A batch asked for what no correct Raft core asks for: a gap, a term or vote that goes back, an overwritten committed
- * entry. Nothing of it was written, and the log is poisoned: a core in such a state must not acknowledge anything more.
+ * Indicates that a batch contained a record that a correct Raft core never produces, such as a gap in the log, a
+ * decreasing term, a changed vote or an overwritten committed entry. No part of the batch was written. The log is
+ * poisoned, because a faulty core must not acknowledge any more entries.
  */
 public final class LogMisuseException extends LogException {
 

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads durable entries on a thread of its own, also for callers that wait: an interrupt of a thread in the middle of a
- * read closes its {@code FileChannel}, and nobody interrupts this one.
+ * Reads durable entries on a dedicated thread. Blocking reads use this thread too, because interrupting a thread during
+ * a read closes the {@code FileChannel}, and the reader thread is never interrupted.
  */
 final class LogReader {
 
@@ -37,14 +37,14 @@ final class LogReader {
     private final NodeLogOptions options;
     private final NodeLog log;
 
-    /** Null in stepped mode, where {@link #waiting} takes its place. */
+    /** Null in stepped mode, which queues the tasks in {@link #waiting} instead. */
     private final @Nullable ExecutorService executor;
 
     private final Queue<Runnable> waiting = new ArrayDeque<>();
     private boolean steppedClosed;
     private volatile @Nullable Thread thread;
 
-    // What follows is used by the reader thread only.
+    // Only the reader thread uses the following fields.
     private final HeapShortage shortage;
     private final FileWindow window;
     private final CRC32C crc = new CRC32C();
@@ -67,13 +67,13 @@ final class LogReader {
         });
     }
 
-    /** Stepped mode: serves what was asked for before this call; false if nothing was. */
+    /** Executes the reads that were queued before this call, in stepped mode. Returns false if there were none. */
     boolean step() {
         boolean any = false;
         for (int count = waiting.size(); count > 0; count--) {
             Runnable task = waiting.poll();
             if (task == null) {
-                break; // a callback waited for a read of its own, which served the others too
+                break; // A callback performed a blocking read, which drained the queue.
             }
             task.run();
             any = true;
@@ -81,7 +81,7 @@ final class LogReader {
         return any;
     }
 
-    /** Stepped mode: whether reads wait. */
+    /** Returns whether any reads are queued in stepped mode. */
     boolean hasWork() {
         return !waiting.isEmpty();
     }
@@ -92,7 +92,7 @@ final class LogReader {
         }
     }
 
-    /** False if the reader is closed. */
+    /** Queues a task for the reader. Returns false if the reader is closed. */
     private boolean execute(Runnable task) {
         if (executor == null) {
             return !steppedClosed && waiting.add(task);
@@ -129,7 +129,7 @@ final class LogReader {
         }
     }
 
-    /** Serves what was asked for before, then ends. */
+    /** Finishes the queued reads and then stops the reader. */
     void close() {
         if (executor == null) {
             step();
@@ -143,7 +143,8 @@ final class LogReader {
             if (Thread.currentThread() != thread && executor.awaitTermination(10, TimeUnit.SECONDS)) {
                 closeFiles();
             } else {
-                LOG.warn("the log's reader of node {} has not ended; its files stay open", options.nodeName());
+                LOG.warn(
+                        "node {}: the log reader thread has not stopped, so its files remain open", options.nodeName());
             }
         } catch (InterruptedException e) {
             interrupted = true;
@@ -158,7 +159,7 @@ final class LogReader {
         openFiles.clear();
     }
 
-    /** Any thread: segments before {@code start} are not read any more. */
+    /** Closes the files of the segments before {@code start}, which have been freed. May be called from any thread. */
     void forget(long start) {
         execute(() -> openFiles.entrySet().removeIf(entry -> {
             boolean freed = entry.getKey() < start;
@@ -179,30 +180,31 @@ final class LogReader {
             }
             plan = group.plan(from, to, maxEntries);
             entries = plan == null ? List.of() : read(plan, maxBytes);
-            requireThere(plan, group, from);
+            requireNotFreed(plan, group, from);
         } catch (OutOfMemoryError e) {
-            answer(callback, List.of(), e); // which says nothing about the log: it can be read later
+            answer(callback, List.of(), e); // The log is intact, so the read can be retried.
             return;
         } catch (Throwable e) {
-            answer(callback, List.of(), judge(e, plan, group, from));
+            answer(callback, List.of(), classifyFailure(e, plan, group, from));
             return;
         }
         answer(callback, entries, null);
     }
 
     /**
-     * A segment may be freed and written again while it is read: then whatever was found counts for nothing. The log
-     * says so before it touches the file, so this must be asked after the file was read.
+     * Throws an {@link EntriesGoneException} if the plan's first segment has been freed. A segment's file may be freed
+     * and reused during a read, which invalidates the bytes that were read. The log advances its start segment before
+     * it modifies the file, so this check must follow the read.
      */
-    private void requireThere(GroupLog.@Nullable ReadPlan plan, GroupLog group, long from) {
+    private void requireNotFreed(GroupLog.@Nullable ReadPlan plan, GroupLog group, long from) {
         if (plan != null && plan.firstSegment() < log.startSegment()) {
             throw group.gone(from);
         }
     }
 
-    private Throwable judge(Throwable problem, GroupLog.@Nullable ReadPlan plan, GroupLog group, long from) {
+    private Throwable classifyFailure(Throwable problem, GroupLog.@Nullable ReadPlan plan, GroupLog group, long from) {
         try {
-            requireThere(plan, group, from);
+            requireNotFreed(plan, group, from);
         } catch (EntriesGoneException e) {
             return e;
         }
@@ -222,9 +224,9 @@ final class LogReader {
                 }
                 return;
             } catch (OutOfMemoryError e) {
-                shortage.await(e); // it could not be handed over, and somebody waits for it
+                shortage.await(e); // The result was not delivered, so retry.
             } catch (Throwable e) {
-                LOG.error("a callback of the log's reader threw", e);
+                LOG.error("the callback of a log read threw an exception", e);
                 return;
             }
         }
@@ -261,7 +263,7 @@ final class LogReader {
         return entries;
     }
 
-    /** The next entry of the group at or after {@code offset}. */
+    /** Returns the offset of the group's next entry at or after {@code offset}. */
     private long seek(int groupId, long sequence, Path path, long offset) throws IOException {
         long at = offset;
         while (true) {
@@ -280,7 +282,7 @@ final class LogReader {
         }
     }
 
-    /** The length of the record at {@code offset}, checked only as far as it must be to go on. */
+    /** Returns the length of the record at {@code offset}. The record is validated only enough to skip it safely. */
     private long length(Path path, long offset) throws IOException {
         int record = window.find(offset, LogFormat.RECORD_HEADER_BYTES);
         if (record < 0) {
@@ -292,7 +294,7 @@ final class LogReader {
                 || payload > LogFormat.MAX_RECORD_BYTES
                 || kind < LogFormat.RECORD_ENTRY
                 || kind > LogFormat.RECORD_MARK) {
-            throw corrupt(path, offset, "no record is where one was written");
+            throw corrupt(path, offset, "a record header is invalid");
         }
         return LogFormat.recordBytes(payload);
     }
@@ -315,7 +317,7 @@ final class LogReader {
         }
         if (length > options.bufferBytes()
                 && offset + length > file(sequence, path).size()) {
-            // asked before so much is allocated
+            // The length is checked before the large payload array is allocated.
             throw corrupt(path, offset, "the file ends within entry " + index + " of " + GroupName.of(plan.groupId()));
         }
         crc.reset();
@@ -332,7 +334,7 @@ final class LogReader {
                     offset,
                     "the checksum of entry " + index + " of " + GroupName.of(plan.groupId()) + " is wrong");
         }
-        return new LogEntry(index, term, EntryKind.ofCode(kindCode), payload); // recovery knew the kind
+        return new LogEntry(index, term, EntryKind.ofCode(kindCode), payload); // Recovery has validated the kind.
     }
 
     private static LogCorruptException corrupt(Path path, long offset, String what) {

@@ -13,23 +13,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads a log back and tells the end that a crash tore from damage.
+ * Replays the log at startup, and distinguishes a write that a crash has torn from actual corruption.
  *
- * <p>There is one writer, and it begins a frame only when all before it is durable. So a valid frame header proves that
- * everything before it was acknowledged, or could have been. What is unreadable and has a frame after it was damaged:
- * the node must not start, as it would have forgotten entries or votes. What is unreadable and has nothing after it is
- * the last write of a process that died, never acknowledged: it is cut off. What an earlier life of the file left
- * behind the end is neither: it has another salt.
+ * <p>The log has a single writer, which starts a frame only after all earlier frames are durable. A valid frame header
+ * therefore proves that all earlier data may have been acknowledged. This leads to three cases:
  *
- * <p>With {@link Durability#MEMORY} only some frames prove that, and say so. A dying process leaves all its writes in
- * order, so then the rule is the same. A dying operating system does not: then only those frames count as proof, what
- * lies between the first hole and the end is cut off, and the groups are told that they lost memory.
+ * <ul>
+ *   <li>Unreadable data that is followed by a frame is corrupt. The node must not start, because it would have lost
+ *       entries or votes.
+ *   <li>Unreadable data that is not followed by a frame is the last write of a crashed process. That write was never
+ *       acknowledged and is discarded.
+ *   <li>Stale data from an earlier use of the file has a different salt and is ignored.
+ * </ul>
+ *
+ * <p>With {@link Durability#MEMORY}, only the frames that are marked as barriers prove that the earlier data is
+ * durable. A process crash preserves all writes in order, so the rules above still apply. An operating system crash
+ * does not. In that case only barriers count as proof, all data after the first gap is discarded, and the groups are
+ * marked as having a log loss.
  */
 final class LogRecovery {
 
     static final String REMEDY =
-            "What is lost here was acknowledged, so the node must not go on with this log. Keep a copy"
-                    + " of the directory, check the disk, then let an empty node take this one's place.";
+            "The affected data was acknowledged, so the node must not continue with this log. Keep a copy"
+                    + " of the directory, check the disk, then replace this node with an empty node.";
 
     private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
 
@@ -44,8 +50,10 @@ final class LogRecovery {
     private record Segment(Path path, SegmentHeader header) {}
 
     /**
-     * @param bootId names the operating system's run, empty if unknown
-     * @param groups the (new) group of a number
+     * Creates the recovery of one log.
+     *
+     * @param bootId the identifier of the operating system's current boot, or an empty string if it is unknown
+     * @param groups returns the initially empty log of the group with the given ID
      */
     LogRecovery(NodeLogOptions options, String bootId, SegmentFiles files, IntFunction<GroupLog> groups) {
         this.options = options;
@@ -55,12 +63,15 @@ final class LogRecovery {
         scanner = new FrameScanner(options.bufferBytes());
     }
 
-    /** Whether it was found out now that memory was lost. Groups that lost theirs earlier know. */
+    /**
+     * Returns whether this recovery detected that unsynced writes may have been lost. A loss from an earlier restart is
+     * recorded in the affected groups instead.
+     */
     boolean isMemoryLost() {
         return memoryLost;
     }
 
-    /** Reads the log into the groups and opens it for writing behind its last frame. */
+    /** Replays the log into the groups, and returns a writer that is positioned after the last frame. */
     SegmentWriter run() {
         try {
             List<Long> sequences = files.list();
@@ -74,7 +85,7 @@ final class LogRecovery {
                 readSealed(segments.get(i), segments.get(i + 1).header.previousEnd(), replay);
             }
             SegmentWriter writer = readLast(segments.get(0), last, replay);
-            // Freeing may have been interrupted, and another limit in force.
+            // A crash may have interrupted the freeing of segments, and the limit on spare files may have changed.
             files.trimSpares();
             files.release(files.start());
             return writer;
@@ -83,7 +94,10 @@ final class LogRecovery {
         }
     }
 
-    /** The headers of the segments to read: all that are needed, and perhaps some that were just about to be freed. */
+    /**
+     * Returns the segments to replay. These are all segments that are needed, and possibly some that were about to be
+     * freed.
+     */
     private List<Segment> headers(List<Long> sequences) {
         int first = sequences.size() - 1;
         SegmentHeader last = readHeader(sequences.get(first));
@@ -122,7 +136,7 @@ final class LogRecovery {
             throw corrupt(path, 0, "the segment's header is damaged");
         }
         if (header.sequence() != sequence) {
-            throw corrupt(path, 0, "the file is segment " + header.sequence() + ", renamed");
+            throw corrupt(path, 0, "the file is segment " + header.sequence() + " and has been renamed");
         }
         if (header.previousEnd() < (sequence == LogFormat.FIRST_SEGMENT ? 0 : LogFormat.SEGMENT_HEADER_BYTES)) {
             throw corrupt(path, 0, "the segment does not follow another");
@@ -167,16 +181,18 @@ final class LogRecovery {
                 at = scanner.frameEnd();
             }
             memoryLost = replay.isMemoryLost(bootId);
-            boolean tail = judgeTail(segment, memoryLost);
+            boolean tail = checkTail(segment, memoryLost);
             checkComplete(first, segment, replay);
-            // Between bytes of an earlier life a torn write cannot be told, nor cut off. Its records must never be
-            // taken for those of a frame that is torn there next: the salt has to change.
+            // In a reused file, a torn write cannot be distinguished from stale data and cannot be erased. If the next
+            // frame at the same offset were torn too, the two writes' records could be confused. The writer therefore
+            // continues in a new segment with a new salt.
             boolean abandon = tail || (segment.header.recycled() && !replay.isClosed());
             if (!abandon && !segment.header.recycled()) {
                 cutOff(segment, file, at);
             }
-            // What is shown now must last, but may still be only in the operating system's memory. If the process
-            // ended because a sync had failed, it is even taken for written there: hence written again.
+            // The recovered data must be durable, but it may still be only in the page cache. After a failed sync, the
+            // operating system may even consider those pages clean. The data is therefore written again before the
+            // sync.
             rewrite(file, 0, LogFormat.SEGMENT_HEADER_BYTES);
             rewrite(file, lastBarrier, at);
             file.force(true);
@@ -197,7 +213,7 @@ final class LogRecovery {
         }
     }
 
-    /** All segments must be there, and of each group all entries from its base on. */
+    /** Checks that all needed segments exist and that each group has all entries after its base. */
     private void checkComplete(Segment first, Segment last, Replay replay) {
         long needed = Math.max(last.header.start(), replay.start());
         if (replay.isContinued()) {
@@ -219,12 +235,12 @@ final class LogRecovery {
     }
 
     /**
-     * After a frame that is none: refuses if that is damage.
+     * Examines the data after the first invalid frame, and throws if that data shows that the log is corrupt.
      *
-     * @param lost whether writes may be missing that were not synced
-     * @return whether frames follow that count for nothing
+     * @param lost whether unsynced writes may have been lost
+     * @return whether the invalid frame is followed by frames that must be discarded
      */
-    private boolean judgeTail(Segment segment, boolean lost) throws IOException {
+    private boolean checkTail(Segment segment, boolean lost) throws IOException {
         String problem = scanner.problem();
         long problemOffset = scanner.problemOffset();
         long behind = scanner.frameEnd();
@@ -233,19 +249,22 @@ final class LogRecovery {
             throw corrupt(
                     segment.path,
                     problemOffset,
-                    problem + ", but the frame at " + later + " was written when all before it was durable");
+                    problem + ", but the frame at " + later + " shows that all earlier data was durable");
         }
         boolean tail = lost && scanner.findFrame(behind, false) >= 0;
         if (tail) {
             LOG.warn(
-                    "{}: what was written from offset {} on was lost with the operating system's memory",
+                    "{}: the unsynced writes from offset {} onward were lost when the operating system stopped",
                     segment.path,
                     problemOffset);
         }
         return tail;
     }
 
-    /** Behind the last frame were zeros; what is not was the write that a crash tore. */
+    /**
+     * Erases a torn write. The file was filled with zeros, so any non-zero bytes after the last valid frame come from a
+     * write that a crash interrupted.
+     */
     private void cutOff(Segment segment, NodeFile file, long at) throws IOException {
         String problem = scanner.problem();
         long dirtyEnd = scanner.findDirtyEnd(at);
@@ -261,14 +280,14 @@ final class LogRecovery {
         }
     }
 
-    /** Writes what is in the file to the same place. */
+    /** Writes a range of the file back to the same position. */
     private void rewrite(NodeFile file, long from, long to) throws IOException {
         FileWindow window = scanner.window();
         long at = from;
         while (at < to) {
             int length = (int) Math.min(window.available(at), to - at);
             if (length == 0) {
-                return; // a header's block cut short behind what is used of it
+                return; // The file ends within the unused part of the header's block.
             }
             int index = window.find(at, length);
             at = SegmentFiles.writeFully(

@@ -10,31 +10,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes pending batches, by one thread at a time: see {@link WriterRole}. Either by its own thread, which takes all
- * batches that wait, writes them as one frame and syncs once; while it syncs, the next ones gather, so groups grow with
- * the load by themselves. Or, where that is quick, by the event loop that has submitted them: a lone write then needs
- * no other thread, and being handed from thread to thread is most of what it would cost. Nobody ever spins (on few
- * cores the threads one would wait for need the core).
+ * Writes the submitted batches to the log. Only one thread writes at a time; see {@link WriterRole}.
+ *
+ * <p>Normally the writer thread takes all queued batches, writes them as one frame, and syncs once. New batches
+ * accumulate during the sync, so the frames grow with the load. If the write is expected to be fast, the event loop
+ * that submitted the batches writes them itself. This avoids the thread handoffs, which would dominate the latency of
+ * an isolated write. No thread ever spins, because on a machine with few cores the awaited thread needs the core.
  */
 final class LogWriter implements Runnable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
 
-    /** Enough to be rid of the cost of a sync, little enough to bound the latency of what waits behind. */
+    /**
+     * The frame size at which no more batches are added. The size is large enough to amortize a sync, and small enough
+     * to bound the latency of the batches that are still queued.
+     */
     private static final long MAX_FRAME_BYTES = 4 << 20;
 
     /**
-     * More are a sign of load, under which an event loop has better things to do than to wait for the disk. Up to here
-     * it is quicker and takes less CPU time without the writer thread, measured with one loop.
+     * The maximum number of records that an event loop writes itself. More records indicate load, under which an event
+     * loop should not wait for the disk. Up to this number, bypassing the writer thread was faster and used less CPU
+     * time in measurements with one event loop.
      */
     private static final int MAX_RECORDS_HERE = 4;
 
-    /** More takes longer to write than to wake a thread for it. */
+    /** The maximum number of bytes that an event loop writes itself. Writing more takes longer than waking a thread. */
     private static final long MAX_BYTES_HERE = 64 << 10;
 
     private static final long CLOSE_MILLIS = 30_000;
 
-    /** JCTools' variant without Unsafe, whose use newer JVMs warn about. */
+    /** This JCTools queue is the variant without {@code Unsafe}, whose use causes warnings on newer JVMs. */
     private final MpscUnboundedAtomicArrayQueue<LogBatch> queue = new MpscUnboundedAtomicArrayQueue<>(1024);
 
     private final NodeLog log;
@@ -45,19 +50,25 @@ final class LogWriter implements Runnable {
     private final CommitDelay delay = new CommitDelay();
     private final boolean delaying;
 
-    /** Null in stepped mode, like the role. */
+    /** The writer thread. This field and {@link #role} are null in stepped mode. */
     private final @Nullable Thread thread;
 
     private final @Nullable WriterRole role;
     private final HeapShortage shortage;
 
-    /** Stepped mode: whether a pass is under way, which calls completions. */
+    /**
+     * Whether a group commit is in progress in stepped mode. Completions may call back into the log during that time.
+     */
     private boolean passing;
 
     private volatile boolean closing;
     private volatile boolean terminated;
 
-    /** @param opened what to write first */
+    /**
+     * Creates the writer.
+     *
+     * @param opened the record that marks the log as opened, which is written first
+     */
     LogWriter(NodeLogOptions options, NodeLog log, SegmentFiles files, SegmentWriter segments, NodeRecord opened) {
         this.log = log;
         this.segments = segments;
@@ -77,9 +88,10 @@ final class LogWriter implements Runnable {
     }
 
     /**
-     * Writes that the log is open, and which groups lost their memory, then goes to work.
+     * Writes the record that marks the log as opened and a log loss record for each group in {@code lost}, and then
+     * starts the writer thread.
      *
-     * @throws LogException if the disk refuses
+     * @throws LogException if the write fails
      */
     void start(Iterable<GroupLog> lost) {
         LogBatch first = new LogBatch(LogBatch.UNAWAITED).add(opened);
@@ -98,12 +110,12 @@ final class LogWriter implements Runnable {
         }
     }
 
-    /** Stepped mode: whether batches wait. */
+    /** Returns whether any batches are queued. Used in stepped mode. */
     boolean hasWork() {
         return !queue.isEmpty();
     }
 
-    /** Stepped mode: one group commit of what waits; false if nothing did. */
+    /** Performs one group commit of the queued batches in stepped mode. Returns false if nothing was written. */
     boolean step() {
         if (passing || terminated || queue.isEmpty()) {
             return false;
@@ -115,12 +127,12 @@ final class LogWriter implements Runnable {
             passing = false;
         }
         if (closing) {
-            run(); // a completion closed the log
+            run(); // A completion has closed the log.
         }
         return true;
     }
 
-    /** Any thread. */
+    /** Queues a batch and wakes the writer thread. May be called from any thread. */
     void submit(LogBatch batch) {
         queue.add(batch);
         commitSoon();
@@ -129,7 +141,7 @@ final class LogWriter implements Runnable {
         }
     }
 
-    /** Any thread that calls {@link #commitHere} afterwards. */
+    /** Queues a batch without waking the writer thread. The calling thread must call {@link #commitHere} afterwards. */
     void submitQuietly(LogBatch batch) {
         queue.add(batch);
         if (terminated) {
@@ -137,26 +149,26 @@ final class LogWriter implements Runnable {
         }
     }
 
-    /** Any thread: see {@link NodeLog#commitSoon}. */
+    /** Implements {@link NodeLog#commitSoon}. May be called from any thread. */
     void commitSoon() {
         if (role != null) {
             role.wake();
         }
     }
 
-    /** Any thread: see {@link NodeLog#commitHere}. */
+    /** Implements {@link NodeLog#commitHere}. May be called from any thread. */
     boolean commitHere(boolean starved) {
         if (role == null || queue.isEmpty() || !role.borrow()) {
-            return false; // whoever has the role looks at the queue when giving it up
+            return false; // The holder of the role checks the queue when it releases the role.
         }
         boolean done = false;
         try {
             done = commitIfQuick(starved);
         } catch (OutOfMemoryError e) {
-            LOG.trace("the writer thread waits for memory and goes on", e);
+            LOG.trace("out of memory; the writer thread will finish the group commit", e);
         } finally {
             if (done) {
-                giveUpRole(role);
+                releaseRole(role);
             } else {
                 role.handOver();
             }
@@ -165,7 +177,7 @@ final class LogWriter implements Runnable {
     }
 
     private boolean commitIfQuick(boolean starved) {
-        // Writing with the flag set would close the file, and so end the log.
+        // Writing on an interrupted thread would close the file channel and poison the log.
         if (Thread.currentThread().isInterrupted()) {
             return false;
         }
@@ -175,17 +187,17 @@ final class LogWriter implements Runnable {
                 return false;
             }
             commit.add(batch);
-            queue.poll(); // only now: whoever waits for it must be answered
+            queue.poll(); // Removed only after add has succeeded, so that the batch cannot be lost.
         }
-        if (commit.isEmpty() || !commit.isQuick(starved)) { // empty if a batch is still being put into the queue
+        if (commit.isEmpty() || !commit.isQuick(starved)) { // Empty if a batch is still being enqueued.
             return false;
         }
         commit.run();
         return true;
     }
 
-    private void giveUpRole(WriterRole held) {
-        held.giveUp();
+    private void releaseRole(WriterRole held) {
+        held.release();
         if (!queue.isEmpty() || closing) {
             held.wake();
         }
@@ -199,7 +211,7 @@ final class LogWriter implements Runnable {
         return commit.stats();
     }
 
-    /** Writes what was submitted before, then ends. */
+    /** Writes the batches that were already submitted, and then stops the writer. */
     void close() {
         closing = true;
         if (thread == null || role == null) {
@@ -209,14 +221,14 @@ final class LogWriter implements Runnable {
             return;
         }
         role.wake();
-        LockSupport.unpark(thread); // it may wait for more batches
+        LockSupport.unpark(thread); // The thread may be in a commit delay.
         if (role.isMine()) {
-            return; // a completion closes the log: the writer thread ends after it
+            return; // A completion is closing the log. The writer thread stops after the completion returns.
         }
         boolean interrupted = false;
         long deadline = System.nanoTime() + CLOSE_MILLIS * 1_000_000L;
-        // An interrupted caller waits all the same: whoever opens the directory next must be the only one to write
-        // there.
+        // The caller waits even if it is interrupted, because this writer must have stopped before the directory is
+        // opened again.
         while (thread.isAlive() && System.nanoTime() - deadline < 0) {
             try {
                 thread.join(100);
@@ -225,7 +237,7 @@ final class LogWriter implements Runnable {
             }
         }
         if (thread.isAlive()) {
-            LOG.warn("{} still waits for the disk", thread.getName());
+            LOG.warn("thread {} has not stopped because it is still waiting for the disk", thread.getName());
         }
         if (interrupted) {
             Thread.currentThread().interrupt();
@@ -246,19 +258,19 @@ final class LogWriter implements Runnable {
         }
     }
 
-    /** False when the log is closed and nothing waits. */
+    /** Waits until there are batches to write. Returns false if the log is closing and no batches remain. */
     private boolean awaitWork() {
         while (commit.isEmpty() && queue.isEmpty()) {
             if (closing || role == null) {
                 return false;
             }
-            giveUpRole(role);
+            releaseRole(role);
             role.await();
         }
         return true;
     }
 
-    /** Under load, lets more batches come. */
+    /** Waits for more batches if the log is under load; see {@link CommitDelay}. */
     private void delay() {
         long nanos = delaying && !closing ? delay.nanos(commit.lastRecords(), commit.lastNanos()) : 0;
         if (nanos > 0) {
@@ -298,7 +310,7 @@ final class LogWriter implements Runnable {
                 shortage.await(e);
                 continue;
             }
-            queue.poll(); // only now: whoever waits for it must be answered
+            queue.poll(); // Removed only after add has succeeded, so that the batch cannot be lost.
         }
     }
 
@@ -313,7 +325,10 @@ final class LogWriter implements Runnable {
         }
     }
 
-    /** Lets the next start tell damage from a torn end: what a frame follows was durable. */
+    /**
+     * Writes a final frame that marks the log as closed. The frame proves that all earlier frames were durable, so the
+     * next recovery can distinguish corruption from a torn write.
+     */
     private void seal() {
         try {
             if (log.failure() == null) {
@@ -334,14 +349,17 @@ final class LogWriter implements Runnable {
         }
     }
 
-    /** After the end of the thread: whoever submits too late fails its batch itself. */
+    /**
+     * Fails all queued batches after the writer has stopped. A thread that submits a batch later calls this method
+     * itself.
+     */
     private synchronized void failQueued() {
         Throwable failure = log.failure();
         Throwable cause = failure != null ? failure : log.closedException();
         LogBatch batch = queue.poll();
         while (batch != null) {
             try {
-                GroupCommit.tell(batch, cause);
+                GroupCommit.complete(batch, cause);
                 batch = queue.poll();
             } catch (OutOfMemoryError e) {
                 shortage.await(e);

@@ -10,26 +10,26 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * How to open a {@link NodeLog}.
+ * The options for opening a {@link NodeLog}.
  *
- * @param directory where the segments are; created if missing; its lock is the caller's business
- * @param nodeName part of the names of the log's threads
- * @param durability what a batch waits for
- * @param segmentBytes when to begin a new segment; a frame larger than that has a segment of its own
- * @param preallocateBytes how much of a segment is filled with zeros at a time, so that most syncs need not write
- *     metadata. Measured on ext4 with frames of 8 KiB, mean of write and sync: not preallocated 205 us, in steps of 1
- *     MiB 127 us, in steps of 4 MiB 101 us, the whole segment beforehand 103 us: steps of 4 MiB need no second thread
- * @param maxRecordBytes the largest payload of one entry
+ * @param directory the directory of the segment files, which is created if necessary; the caller must lock it
+ * @param nodeName the node's name, which appears in the names of the log's threads
+ * @param durability the condition under which a batch counts as durable
+ * @param segmentBytes the size at which a new segment is started; a larger frame gets a segment of its own
+ * @param preallocateBytes the number of bytes that are filled with zeros at a time, so that most syncs need not write
+ *     file metadata. On ext4 with 8 KiB frames, a write and sync took on average 205 us without preallocation, 127 us
+ *     with 1 MiB steps, 101 us with 4 MiB steps, and 103 us with a fully preallocated segment. Steps of 4 MiB therefore
+ *     make a background preallocation thread unnecessary.
+ * @param maxRecordBytes the maximum payload size of one entry
  * @param files the file system
- * @param salts where the salt of a new segment comes from: what is in a frame's header and no client can guess; never
- *     the same twice, as it tells the lives of a file apart
- * @param maxSpareSegments how many files of freed segments are kept to be written again; the others are deleted
- * @param stepping no threads: nothing happens but in {@link NodeLog#step}, on the caller's thread; for simulations
- * @param bootId names the run of the operating system, whose memory is gone when it ends; empty if unknown. Read once,
- *     when the log is opened
- * @param commitDelay whether the writer thread, under load, lets more batches come before it takes them; off only to
- *     measure what that is worth
- * @param nanos the monotonic clock, by which the log knows how quick the disk is
+ * @param salts supplies the salt of each new segment, which is stored in the frame headers. Clients must not be able to
+ *     guess a salt. Salts must not repeat, because they distinguish the successive uses of a file.
+ * @param maxSpareSegments the number of freed segment files that are kept for reuse; further files are deleted
+ * @param stepping whether the log runs without threads and works only in {@link NodeLog#step}, for simulations
+ * @param bootId supplies the identifier of the operating system's current boot, or an empty string if it is unknown. A
+ *     changed identifier means that unsynced writes may be lost. The supplier is called once, when the log is opened.
+ * @param commitDelay whether the writer thread waits for more batches under load; disabled only to measure the benefit
+ * @param nanos the monotonic clock with which the log measures the disk's latency
  */
 public record NodeLogOptions(
         Path directory,
@@ -46,16 +46,20 @@ public record NodeLogOptions(
         boolean commitDelay,
         LongSupplier nanos) {
 
-    /** 64 MiB. */
+    /** The default segment size, 64 MiB. */
     public static final long DEFAULT_SEGMENT_BYTES = 64L << 20;
 
-    /** 4 MiB. */
+    /** The default preallocation step, 4 MiB. */
     public static final int DEFAULT_PREALLOCATE_BYTES = 4 << 20;
 
-    /** 64 MiB: several of the largest values (16 MiB) in one command. */
+    /**
+     * The default maximum payload size, 64 MiB. One command can then hold several values of the maximum size (16 MiB).
+     */
     public static final int DEFAULT_MAX_RECORD_BYTES = 64 << 20;
 
-    /** 2: what a node writes while the oldest segments are being freed. */
+    /**
+     * The default number of spare files. Two files hold the data that a node writes while old segments are being freed.
+     */
     public static final int DEFAULT_MAX_SPARE_SEGMENTS = 2;
 
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
@@ -82,7 +86,7 @@ public record NodeLogOptions(
         require(maxSpareSegments >= 0, "maxSpareSegments", maxSpareSegments, "at least 0");
     }
 
-    /** The defaults, with {@link Durability#FSYNC}. */
+    /** Returns the default options, which use {@link Durability#FSYNC}. */
     public static NodeLogOptions of(Path directory, String nodeName) {
         return new NodeLogOptions(
                 directory,
@@ -154,19 +158,24 @@ public record NodeLogOptions(
         return draft.options();
     }
 
-    /** For one buffer: no more than a small segment has, as simulations have many logs. */
+    /**
+     * Returns the size of an I/O buffer. Logs with small segments get small buffers, because simulations open many
+     * logs.
+     */
     int bufferBytes() {
         return (int) Math.max(16 << 10, Math.min(256 << 10, segmentBytes));
     }
 
-    /** No threads: see {@link NodeLog#step}. */
+    /** Returns a copy of these options with stepped mode enabled; see {@link NodeLog#step}. */
     public NodeLogOptions withStepping() {
         Draft draft = new Draft(this);
         draft.stepping = true;
         return draft.options();
     }
 
-    /** Linux tells; elsewhere every start counts as one without memory. */
+    /**
+     * Reads the Linux boot ID. On other systems the result is empty, so every start is treated as following a reboot.
+     */
     private static String readBootId() {
         try {
             return Files.readString(BOOT_ID).strip();
@@ -175,7 +184,7 @@ public record NodeLogOptions(
         }
     }
 
-    /** The options on the way to others. */
+    /** A mutable copy of the options, from which the {@code with} methods build their result. */
     private static final class Draft {
         private final NodeLogOptions from;
         private Durability durability;

@@ -1,13 +1,14 @@
 package io.elastickv.embedded.internal.raft.log;
 
 /**
- * Monotone counters since the log was opened. {@code records / frames} is how well group commit groups.
+ * Counters that have only increased since the log was opened. The ratio {@code records / frames} shows how effective
+ * group commit is.
  *
- * @param fsyncs how often a file was synced, including preparations of new segments
- * @param frames group commits, each one write and (with {@link Durability#FSYNC}) one sync
- * @param batches batches that became durable
- * @param records records that became durable
- * @param bytes bytes of the frames written, headers included
- * @param recycledSegments segments written into the files of freed ones
+ * @param fsyncs the number of syncs, including those that prepare new segments
+ * @param frames the number of group commits; each takes one write and, with {@link Durability#FSYNC}, one sync
+ * @param batches the number of batches that became durable
+ * @param records the number of records that became durable
+ * @param bytes the total size of the written frames, including headers
+ * @param recycledSegments the number of segments that reused the file of a freed segment
  */
 public record NodeLogStats(long fsyncs, long frames, long batches, long records, long bytes, long recycledSegments) {}

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the records of a log that is read back to its groups. Not thread-safe. */
+/** Applies the log's records to their groups during recovery. This class is not thread-safe. */
 final class Replay {
 
     private final IntFunction<GroupLog> newGroup;
@@ -22,39 +22,42 @@ final class Replay {
     private final Map<Integer, GroupLog> groups = new HashMap<>();
     private @Nullable GroupLog lastGroup;
 
-    // What the records of the node say.
+    // The state that results from the node records.
     private long start = LogFormat.FIRST_SEGMENT;
     private byte mark = LogFormat.MARK_CLOSED;
     private String bootId = "";
 
     /**
-     * @param newGroup the group of a number, empty
-     * @param adrift whether the log is not read from its very beginning
+     * Creates the replay of one log.
+     *
+     * @param newGroup returns the initially empty log of the group with the given ID
+     * @param adrift whether the oldest segments have been freed, so that the replay starts in the middle of the log
      */
     Replay(IntFunction<GroupLog> newGroup, boolean adrift) {
         this.newGroup = newGroup;
         this.adrift = adrift;
     }
 
-    /** The oldest segment that is needed, as far as the records say. */
+    /** Returns the oldest segment that is needed, according to the records replayed so far. */
     long start() {
         return start;
     }
 
-    /** Whether the last thing written was that the log is closed: then nothing was being written any more. */
+    /** Returns whether the last mark records a clean close, in which case no write was in progress. */
     boolean isClosed() {
         return mark == LogFormat.MARK_CLOSED;
     }
 
-    /** Whether the last thing written was that the log goes on in another segment. */
+    /** Returns whether the last mark records that the log continues in another segment. */
     boolean isContinued() {
         return mark == LogFormat.MARK_CONTINUED;
     }
 
     /**
-     * Whether what was written last was, perhaps, only in the memory of an operating system that does not run any more.
+     * Returns whether the last writes may have been lost from the page cache because the operating system has
+     * restarted.
      *
-     * @param currentBootId names the one that runs now; empty if that is not known
+     * @param currentBootId the identifier of the current boot, or an empty string if it is unknown
      */
     boolean isMemoryLost(String currentBootId) {
         return mark == LogFormat.MARK_OPENED_MEMORY && (bootId.isEmpty() || !bootId.equals(currentBootId));
@@ -65,11 +68,11 @@ final class Replay {
     }
 
     /**
-     * Takes over the records of a frame that was checked.
+     * Applies the records of a frame that has been validated.
      *
-     * @param at where the frame begins
-     * @param end where it ends
-     * @throws LogFormatException if there is a record of a kind that is not known
+     * @param at the offset at which the frame begins
+     * @param end the offset at which the frame ends
+     * @throws LogFormatException if a record has an unknown kind
      */
     void apply(FileWindow window, Path path, long sequence, long at, long end) throws IOException {
         long record = at + LogFormat.FRAME_HEADER_BYTES;

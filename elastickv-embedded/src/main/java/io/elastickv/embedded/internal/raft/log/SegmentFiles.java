@@ -20,12 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of a log. One gets a segment's name only when its header is durable in it, and loses the name before
- * anything is written over what the segment held. So whatever has a segment's name is that segment, whole. A freed
- * segment's file is kept as a spare, to be written again: its blocks are allocated, so syncing what is written there
- * needs no metadata.
+ * Manages the files of a log. A file receives a segment's name only after its header is durable, and it is renamed
+ * before its content is overwritten. A file with a segment's name therefore always contains that whole segment. The
+ * file of a freed segment is kept as a <em>spare</em> for reuse. A spare's blocks are already allocated, so syncing new
+ * data in the file needs no metadata update.
  *
- * <p>Used by recovery, then by who has the {@link WriterRole}; what is volatile by all.
+ * <p>Recovery uses this class first, and afterwards the holder of the {@link WriterRole} uses it. Any thread may read
+ * the volatile fields and the salts.
  */
 final class SegmentFiles {
 
@@ -36,13 +37,13 @@ final class SegmentFiles {
     private final NodeFiles files;
     private final CRC32C crc = new CRC32C();
 
-    /** Files that are no segment now. */
+    /** The spare files that are available for reuse. */
     private final Deque<Path> spares = new ArrayDeque<>();
 
-    /** The sizes of the segments, the one being written included. */
+    /** The file size of each segment, including the segment that is being written. */
     private final NavigableMap<Long, Long> sizes = new TreeMap<>();
 
-    /** The salts of the segments that are needed. */
+    /** The salt of each segment that is still needed. */
     private final ConcurrentMap<Long, Long> salts = new ConcurrentHashMap<>();
 
     private long fsyncs;
@@ -50,7 +51,7 @@ final class SegmentFiles {
     private volatile long start = LogFormat.FIRST_SEGMENT;
     private volatile long bytes;
 
-    /** A new segment, of which {@code allocated} bytes exist. */
+    /** A newly created segment, whose file is {@code allocated} bytes long. */
     record Created(SegmentHeader header, Path path, NodeFile file, long allocated) {}
 
     SegmentFiles(NodeLogOptions options) {
@@ -58,12 +59,14 @@ final class SegmentFiles {
         files = options.files();
     }
 
-    /** The oldest segment that is needed. Those before it may be gone, or something else, at any time. */
+    /**
+     * Returns the oldest segment that is needed. The files of earlier segments may be deleted or reused at any time.
+     */
     long start() {
         return start;
     }
 
-    /** The bytes of the segments. */
+    /** Returns the total size of the segment files. */
     long bytes() {
         return bytes;
     }
@@ -72,17 +75,19 @@ final class SegmentFiles {
         return fsyncs;
     }
 
-    /** The salt of a segment, 0 if it is not needed any more. */
+    /** Returns the salt of a segment, or 0 if the segment has been freed. */
     long salt(long sequence) {
         return salts.getOrDefault(sequence, 0L);
     }
 
-    /** Recovery read a header. */
+    /** Registers a segment whose header recovery has read. */
     void found(SegmentHeader header) {
         salts.put(header.sequence(), header.salt());
     }
 
-    /** How many segments were written into spares; not for other threads. */
+    /**
+     * Returns the number of segments that reused a spare file. Only the holder of the writer role may call this method.
+     */
     long recycled() {
         return recycled;
     }
@@ -91,7 +96,10 @@ final class SegmentFiles {
         return options.directory().resolve(LogFormat.fileName(sequence));
     }
 
-    /** The segments in the directory, ascending; remembers their sizes and the spares. */
+    /**
+     * Returns the sequence numbers of the segments in the directory in ascending order, and records the segments' sizes
+     * and the spare files.
+     */
     List<Long> list() throws IOException {
         files.createDirectories(options.directory());
         List<String> names = new ArrayList<>(files.list(options.directory()));
@@ -106,7 +114,7 @@ final class SegmentFiles {
             } else if (LogFormat.isSpare(name)) {
                 spares.add(path);
             } else {
-                LOG.warn("{} is none of the log's files and is ignored", path);
+                LOG.warn("ignoring {} because it is not a file of the write-ahead log", path);
             }
         }
         if (sizes.isEmpty() && !spares.isEmpty() && !isFirst(spares)) {
@@ -120,12 +128,12 @@ final class SegmentFiles {
         return new ArrayList<>(sizes.keySet());
     }
 
-    /** Whether there is nothing but what the very first segment was to be made of. */
+    /** Returns whether the only spare is the temporary file from an unfinished creation of the first segment. */
     private boolean isFirst(Deque<Path> found) {
         return found.size() == 1 && found.getFirst().endsWith(LogFormat.spareName(LogFormat.FIRST_SEGMENT));
     }
 
-    /** Creates segment {@code sequence}, durably, out of a spare if there is one. */
+    /** Durably creates the segment {@code sequence}, reusing a spare file if one is available. */
     Created create(long sequence, long previousEnd, long previousSalt) {
         Path spare = spares.poll();
         Path temporary = spare != null ? spare : options.directory().resolve(LogFormat.spareName(sequence));
@@ -150,7 +158,8 @@ final class SegmentFiles {
                     writeZeros(file, allocated, target);
                     allocated = Math.max(allocated, target);
                 }
-                // Header before name, name before frames: a frame is proof that all of this happened.
+                // Make the header durable before the rename, and the rename before any frame. The existence of a frame
+                // then proves that both steps have completed.
                 file.force(true);
                 files.move(temporary, path);
                 files.forceDirectory(options.directory());
@@ -171,20 +180,20 @@ final class SegmentFiles {
         }
     }
 
-    /** Segment {@code sequence} has grown. */
+    /** Records that the file of segment {@code sequence} has grown. */
     void resized(long sequence, long size) {
         sizes.put(sequence, size);
         updateBytes();
     }
 
-    /** The segments before {@code newStart} are not needed; their files stay for now. */
+    /** Records that the segments before {@code newStart} are not needed, without freeing their files. */
     void needFrom(long newStart) {
         start = newStart;
     }
 
-    /** The segments before {@code newStart} are not needed any more, durably. */
+    /** Frees the segments before {@code newStart}. The log must already record durably that they are not needed. */
     void release(long newStart) {
-        start = newStart; // before anything happens to the files: see LogReader
+        start = newStart; // Must precede any change to the files; see LogReader.
         Map<Long, Long> freed = sizes.headMap(newStart);
         if (freed.isEmpty()) {
             return;
@@ -200,7 +209,8 @@ final class SegmentFiles {
                     files.delete(path);
                 }
             }
-            // Before a spare is written to: after a power cut it would have its old name again, with other content.
+            // The renames must be durable before a spare is overwritten. Otherwise a power failure could restore the
+            // old segment name on a file with different content.
             files.forceDirectory(options.directory());
             fsyncs++;
         } catch (IOException e) {
@@ -211,7 +221,7 @@ final class SegmentFiles {
         updateBytes();
     }
 
-    /** Deletes the spares there are too many of: another limit may have been in force. */
+    /** Deletes the spare files that exceed the limit, which may have been higher in an earlier run. */
     void trimSpares() throws IOException {
         while (spares.size() > options.maxSpareSegments()) {
             files.delete(spares.removeLast());
@@ -222,7 +232,7 @@ final class SegmentFiles {
         bytes = sizes.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** Fills {@code from} to {@code to} with zeros. */
+    /** Fills the file with zeros from offset {@code from} up to offset {@code to}. */
     static void writeZeros(NodeFile file, long from, long to) throws IOException {
         ByteBuffer zeros = ZEROS.duplicate();
         long at = from;
@@ -232,7 +242,7 @@ final class SegmentFiles {
         }
     }
 
-    /** Writes all that remains of {@code source}; gives the position behind it. */
+    /** Writes all remaining bytes of {@code source}, and returns the file position after them. */
     static long writeFully(NodeFile file, ByteBuffer source, long position) throws IOException {
         long at = position;
         while (source.hasRemaining()) {

@@ -4,9 +4,9 @@ import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
 import java.util.List;
 
 /**
- * Frees the oldest segments when no group has an entry there. What else is only there is written once more before, in
- * one frame with the number of the segment that is now the first. That is slow, so only the writer thread does it; of
- * what is written this is told by whoever has the {@link WriterRole}.
+ * Frees the oldest segments once no group needs their entries. Any other records that exist only in those segments are
+ * first copied to a new frame, together with the number of the new first segment. Freeing is slow, so only the writer
+ * thread does it. Any holder of the {@link WriterRole} may call {@link #written}.
  */
 final class SegmentRelease {
 
@@ -15,18 +15,22 @@ final class SegmentRelease {
     private final SegmentWriter segments;
     private final NodeRecord opened;
 
-    /** The segment that says how the log was opened. */
+    /** The segment that contains the newest copy of the {@link #opened} record. */
     private long openedSegment;
 
     private long lastSegment;
 
-    /** Whether segments may have become free since that was looked at. */
+    /** Whether segments may have become unneeded since the last check. */
     private boolean mayFree = true;
 
-    /** The first segment that stays. */
+    /** The oldest segment that is kept. */
     private long start = LogFormat.FIRST_SEGMENT;
 
-    /** @param opened says how the log was opened; the first frame has it */
+    /**
+     * Creates the component for one log.
+     *
+     * @param opened the record that describes how the log was opened, which the first frame contains
+     */
     SegmentRelease(NodeLog log, SegmentFiles files, SegmentWriter segments, NodeRecord opened) {
         this.log = log;
         this.files = files;
@@ -34,7 +38,7 @@ final class SegmentRelease {
         this.opened = opened;
     }
 
-    /** A frame was written. */
+    /** Records that a frame has been written. */
     void written(List<LogBatch> frame) {
         if (segments.sequence() != lastSegment) {
             lastSegment = segments.sequence();
@@ -44,11 +48,14 @@ final class SegmentRelease {
             mayFree |= frame.get(i).mayFree();
         }
         if (openedSegment < start) {
-            openedSegment = lastSegment; // it was in this frame
+            openedSegment = lastSegment; // This frame contained the record.
         }
     }
 
-    /** Whether there is something to free; then {@code frame} is given what must be durable before {@link #finish}. */
+    /**
+     * Returns whether any segments can be freed. If so, adds the records to {@code frame} that must be durable before
+     * {@link #finish} is called.
+     */
     boolean begin(GroupCommit frame) {
         if (!mayFree) {
             return false;
@@ -64,7 +71,7 @@ final class SegmentRelease {
             start = first;
             return true;
         } catch (OutOfMemoryError e) {
-            mayFree = true; // nothing has happened yet, and there is no hurry
+            mayFree = true; // Nothing has changed yet, so try again later.
             return false;
         }
     }
@@ -78,7 +85,7 @@ final class SegmentRelease {
         return carried.add(new NodeRecord(LogFormat.RECORD_START, (byte) 0, first, ""));
     }
 
-    /** Frees them. */
+    /** Frees the segments that {@link #begin} has selected. */
     void finish() {
         try {
             files.release(start);

@@ -8,14 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes frames to the last segment and begins new ones. With {@link Durability#FSYNC} a frame is on the disk before
- * the next one is written. With {@link Durability#MEMORY} only some are; but each says whether all before it was, and a
- * segment is on the disk before the next one begins. That is what recovery's reasoning rests on. Not thread-safe; after
- * an exception it must not be used any more.
+ * Appends frames to the last segment and starts new segments. Recovery relies on the following order of writes. With
+ * {@link Durability#FSYNC}, each frame is synced before the next frame is written. With {@link Durability#MEMORY}, only
+ * some frames are synced, but each frame records whether all earlier frames were durable. In both modes, a segment is
+ * synced before the next segment is started.
+ *
+ * <p>This class is not thread-safe. An instance must not be used after it has thrown an exception, unless
+ * {@link #canRepeat} allows a retry.
  */
 final class SegmentWriter {
 
-    /** What the last frame of a segment takes, which says that there is another. */
+    /** The size of a segment's last frame, which records that another segment follows. */
     private static final int CONTINUED_BYTES = LogFormat.FRAME_HEADER_BYTES + LogFormat.RECORD_HEADER_BYTES;
 
     private final NodeLogOptions options;
@@ -27,21 +30,26 @@ final class SegmentWriter {
     private @Nullable NodeFile file;
     private SegmentHeader header;
 
-    /** Where the next frame begins. */
+    /** The offset at which the next frame begins. */
     private long position;
 
-    /** Where the part ends that the file has already. */
+    /** The current size of the file, including preallocated space. */
     private long allocated;
 
-    /** Whether a frame of this segment may be in the operating system's memory only. */
+    /** Whether a frame of this segment may exist only in the page cache. */
     private boolean unsynced;
 
-    /** Whether something has begun that leaves open, if it is interrupted, what is on the disk. */
+    /**
+     * Whether a sync or a segment switch is in progress. If that operation fails, the content of the disk is unknown.
+     */
     private boolean undecided;
 
     private long fsyncs;
 
-    /** Continues {@code file}, whose last frame ends at {@code end}, all of it durable; closes it at last. */
+    /**
+     * Creates a writer that appends to {@code file} at offset {@code end}. All earlier frames must be durable. The
+     * writer takes ownership of the file and eventually closes it.
+     */
     SegmentWriter(
             NodeLogOptions options,
             SegmentFiles files,
@@ -81,9 +89,9 @@ final class SegmentWriter {
     }
 
     /**
-     * Writes the batches as one frame and makes it durable, as the mode demands.
+     * Writes the batches as one frame, and syncs the frame if the durability mode or one of the batches requires it.
      *
-     * @return where the first record is, in this {@link #sequence()}
+     * @return the offset of the frame's first record in the segment {@link #sequence()}
      */
     long writeFrame(List<LogBatch> batches) {
         long recordsLength = 0;
@@ -99,7 +107,7 @@ final class SegmentWriter {
             roll(true);
         }
         if (sync && unsynced) {
-            force(); // so that this frame proves that what is before it is durable
+            force(); // Makes this frame a barrier, which proves that all earlier frames are durable.
         }
         long start = position;
         try {
@@ -115,11 +123,11 @@ final class SegmentWriter {
     }
 
     /**
-     * Whether {@link #writeFrame} would do nothing but write and sync the frame: no new segment, no zeros ahead of it,
-     * nothing that earlier frames have left in the operating system's memory.
+     * Returns whether {@link #writeFrame} would only write and sync the frame. The result is false if the call would
+     * also have to start a new segment, preallocate space, or sync earlier frames.
      *
-     * @param recordsLength the bytes of the frame's records
-     * @param mustSync whether one of them must be durable in every mode
+     * @param recordsLength the total size of the frame's records
+     * @param mustSync whether one of the records must be synced in every durability mode
      */
     boolean isPrepared(long recordsLength, boolean mustSync) {
         long frameLength = LogFormat.FRAME_HEADER_BYTES + recordsLength;
@@ -131,14 +139,15 @@ final class SegmentWriter {
     }
 
     /**
-     * Whether {@link #writeFrame} may be called again with the same batches after an {@link OutOfMemoryError}: what was
-     * written of the frame is written over. Not after a sync, whose failure there may have been no memory to tell.
+     * Returns whether {@link #writeFrame} may be called again with the same batches after an {@link OutOfMemoryError}.
+     * The retry overwrites the partially written frame. A retry is unsafe if the error occurred during a sync or a
+     * segment switch, because the error may have hidden an I/O failure.
      */
     boolean canRepeat() {
         return !undecided;
     }
 
-    /** Goes on in a new segment, so that what may be behind the last frame in this one is never looked at again. */
+    /** Starts a new segment, so that any data after the current segment's last frame is never read again. */
     void abandonTail() {
         roll(false);
     }
@@ -174,7 +183,8 @@ final class SegmentWriter {
         boolean left = false;
         try {
             if (mark) {
-                // Should the next segment get lost, this one tells. It is not part of what the next one says of this.
+                // This mark lets recovery detect a missing next segment. The mark lies after the end offset that the
+                // next segment's header records for this segment.
                 LogBatch continued = new LogBatch(LogBatch.UNAWAITED)
                         .add(new LogBatch.NodeRecord(LogFormat.RECORD_MARK, LogFormat.MARK_CONTINUED, 0, ""));
                 write(List.of(continued), 1, continued.recordsLength());
@@ -211,7 +221,10 @@ final class SegmentWriter {
         unsynced = false;
     }
 
-    /** Fills with zeros behind {@code end} if that goes beyond what the file has. The next sync makes it durable. */
+    /**
+     * Extends the file with zeros after {@code end} if {@code end} reaches the current file size. The next sync makes
+     * the extension durable.
+     */
     private void preallocate(long end) throws IOException {
         if (end < allocated) {
             return;

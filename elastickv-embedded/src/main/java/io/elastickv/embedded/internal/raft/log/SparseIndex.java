@@ -3,9 +3,11 @@ package io.elastickv.embedded.internal.raft.log;
 import java.util.Arrays;
 
 /**
- * Where some of a group's entries are: 16 bytes per point, and one point per 64 entries, or per 64 KiB of the group's
- * own, or per 4 MiB of log. Between two points lie consecutive entries of the group, none of them replaced later, all
- * in one segment: an entry that begins a segment or replaces another always is a point. Not thread-safe.
+ * Maps some of a group's entries to their positions in the log. Each indexed entry is called a <em>point</em> and takes
+ * 16 bytes. A point is added after 64 entries, after 64 KiB of the group's own records, or after 4 MiB of log,
+ * whichever comes first. The group's first entry in a segment, and any entry that replaces another entry, is always a
+ * point. The group's entries between two points are therefore consecutive, current, and in the same segment. This class
+ * is not thread-safe.
  */
 final class SparseIndex {
 
@@ -13,7 +15,9 @@ final class SparseIndex {
     static final int OWN_BYTES_PER_POINT = 64 << 10;
     static final int LOG_BYTES_PER_POINT = 4 << 20;
 
-    /** A position is a segment's number (27 bits) and an offset in it (36 bits): see {@link #position}. */
+    /**
+     * A position combines a segment number (27 bits) and an offset in that segment (36 bits); see {@link #position}.
+     */
     private static final int OFFSET_BITS = 36;
 
     static final long MAX_SEQUENCE = (1L << (63 - OFFSET_BITS)) - 1;
@@ -35,7 +39,10 @@ final class SparseIndex {
         return position & (1L << OFFSET_BITS) - 1;
     }
 
-    /** The entry {@code index} is at {@code position}; {@code replaces} says whether there was one with that index. */
+    /**
+     * Records that the entry {@code index} is stored at {@code position}. {@code replaces} is true if the entry
+     * replaces an existing entry.
+     */
     void add(long index, long position, long bytes, boolean replaces) {
         if (replaces) {
             while (size > 0 && indexes[size - 1] >= index) {
@@ -52,7 +59,7 @@ final class SparseIndex {
                 int capacity = size + (size >> 1);
                 long[] moreIndexes = Arrays.copyOf(indexes, capacity);
                 positions = Arrays.copyOf(positions, capacity);
-                indexes = moreIndexes; // both or, without memory, none
+                indexes = moreIndexes; // Assigned last, so that an OutOfMemoryError changes neither array.
             }
             indexes[size] = index;
             positions[size] = position;
@@ -62,7 +69,10 @@ final class SparseIndex {
         bytesSincePoint += bytes;
     }
 
-    /** Forgets what no entry from {@code index} on is found with. {@code index} must be an entry of the group. */
+    /**
+     * Removes the points that are not needed to find the entries from {@code index} onward. The group must have an
+     * entry at {@code index}.
+     */
     void dropBefore(long index) {
         int drop = floor(index);
         if (drop > 0) {
@@ -70,7 +80,7 @@ final class SparseIndex {
             int capacity = Math.max(4, left + (left >> 1));
             long[] leftIndexes = Arrays.copyOf(Arrays.copyOfRange(indexes, drop, size), capacity);
             positions = Arrays.copyOf(Arrays.copyOfRange(positions, drop, size), capacity);
-            indexes = leftIndexes; // all or, without memory, nothing
+            indexes = leftIndexes; // Assigned last, so that an OutOfMemoryError changes neither array.
             size = left;
         }
     }
@@ -80,17 +90,20 @@ final class SparseIndex {
         bytesSincePoint = 0;
     }
 
-    /** The segment of entry {@code index}, which must be one of the group's. */
+    /** Returns the segment that contains the entry at {@code index}. The group must have an entry at that index. */
     long segmentOf(long index) {
         return sequence(positions[floor(index)]);
     }
 
-    /** How many points there are. */
+    /** Returns the number of points. */
     int size() {
         return size;
     }
 
-    /** The points that {@code from} to {@code to} are found with. {@code from} must be an entry of the group. */
+    /**
+     * Returns the points that are needed to find the entries {@code from} to {@code to}. The group must have an entry
+     * at {@code from}.
+     */
     Points points(long from, long to) {
         int first = floor(from);
         int end = floor(to) + 1;
@@ -102,7 +115,7 @@ final class SparseIndex {
         return found >= 0 ? found : -found - 2;
     }
 
-    /** A piece of the index. The arrays are not shared. */
+    /** A copy of a range of the index. */
     @SuppressWarnings("ArrayRecordComponent")
     record Points(long[] indexes, long[] positions) {}
 }

@@ -3,36 +3,37 @@ package io.elastickv.embedded.internal.raft.log;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks recent sync latency, to decide whether an event loop may sync by itself. The writer thread measures, too: that
- * a slow disk is quick again is found out without holding up a loop. Of who has the {@link WriterRole}.
+ * Tracks recent sync latency, to decide whether an event loop may sync the log itself. The writer thread's syncs are
+ * measured too, so a slow disk's recovery is detected without blocking an event loop. Only the thread that holds the
+ * {@link WriterRole} may use this class.
  */
 final class SyncPace {
 
-    /** What an event loop may wait for on average: no more than most clients wait for the network. */
+    /** The average latency that an event loop may accept, which is no more than the network latency of most clients. */
     private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /**
-     * Counts no more than that on average. From here on a frame is slow: it takes a quarter of the time between a
-     * loop's ticks.
+     * The latency from which a frame counts as slow, which is a quarter of an event loop's tick interval. Each sample
+     * is capped at this value before it enters the average.
      */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /**
-     * A starved loop waits as long for a processor: the usual period of a quota, which also shows in what is measured
-     * here.
+     * The latency that a CPU-starved event loop may accept. The value is the usual period of a CPU quota. A starved
+     * event loop waits that long for a CPU anyway, and the throttling also inflates the measured latency.
      */
-    private static final long BEARABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long TOLERABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Slow frames may take one part in so many of the time, whoever waits for them. */
+    /** Slow frames may take up to {@code 1 / PARTS} of the elapsed time, regardless of which thread writes them. */
     private static final int PARTS = 10;
 
     /**
-     * So much of that time is saved up. A disk that several nodes sync is slow a few times a second, for some 10 ms:
-     * that is no reason to hand each of the next frames to another thread.
+     * The maximum budget for slow frames that can accumulate. A disk that several nodes share stalls for tens of
+     * milliseconds a few times per second. Such a stall should not send all following frames to the writer thread.
      */
     private static final long MAX_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** A frame's share of the average: about the last eight count. */
+    /** Each sample has the weight {@code 1 / SHARE} in the moving average, so about the last eight frames count. */
     private static final int SHARE = 8;
 
     private long lastNanos;
@@ -40,7 +41,7 @@ final class SyncPace {
     private long savedNanos = MAX_SAVED_NANOS;
     private long savedAtNanos;
 
-    /** A frame was durable at {@code nowNanos} and took {@code tookNanos}. */
+    /** Records that a frame took {@code tookNanos} and became durable at {@code nowNanos}. */
     void took(long tookNanos, long nowNanos) {
         lastNanos = tookNanos;
         averageNanos += (Math.min(tookNanos, SLOW_NANOS) - averageNanos) / SHARE;
@@ -57,18 +58,20 @@ final class SyncPace {
         return Math.min(MAX_SAVED_NANOS, savedNanos + (nowNanos - savedAtNanos) / PARTS);
     }
 
-    /** What the last frame took. */
+    /** Returns the latency of the last frame. */
     long lastNanos() {
         return lastNanos;
     }
 
-    /** Whether the next frame will most likely be durable in a moment. */
+    /** Returns whether the next frame is likely to become durable quickly. */
     boolean isQuick(long nowNanos) {
         return averageNanos < QUICK_NANOS && saved(nowNanos) > 0;
     }
 
-    /** Whether a loop that is starved of processor time may wait for the next frame: unless the disk stalls. */
-    boolean isBearable() {
-        return lastNanos < BEARABLE_NANOS;
+    /**
+     * Returns whether a CPU-starved event loop may wait for the next frame, which is true unless the disk is stalling.
+     */
+    boolean isTolerable() {
+        return lastNanos < TOLERABLE_NANOS;
     }
 }

@@ -5,19 +5,22 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** The terms of a group's entries, run-length encoded: a run per leadership, not per entry. Not thread-safe. */
+/** The terms of a group's entries in run-length encoding, with one run per term. This class is not thread-safe. */
 final class TermRuns {
 
     private long[] firsts = new long[4];
     private long[] terms = new long[4];
     private int size;
 
-    /** The term of the last run, 0 without any. */
+    /** Returns the term of the last run, or 0 if there are no runs. */
     long lastTerm() {
         return size == 0 ? 0 : terms[size - 1];
     }
 
-    /** The term of the entry at {@code index}, 0 before the first run; the last run has no end. */
+    /**
+     * Returns the term of the entry at {@code index}, or 0 if the index precedes the first run. The last run is
+     * unbounded.
+     */
     long termAt(long index) {
         for (int i = size - 1; i >= 0; i--) {
             if (firsts[i] <= index) {
@@ -34,21 +37,24 @@ final class TermRuns {
         if (size == firsts.length) {
             long[] moreFirsts = Arrays.copyOf(firsts, size * 2);
             terms = Arrays.copyOf(terms, size * 2);
-            firsts = moreFirsts; // both or, without memory, none
+            firsts = moreFirsts; // Assigned last, so that an OutOfMemoryError changes neither array.
         }
         firsts[size] = index;
         terms[size] = term;
         size++;
     }
 
-    /** Forgets the terms of {@code index} and all after it. */
+    /** Removes the terms from {@code index} onward. */
     void truncateFrom(long index) {
         while (size > 0 && firsts[size - 1] >= index) {
             size--;
         }
     }
 
-    /** Forgets the terms before {@code index}, whose own term is {@code term}, also where it was not known. */
+    /**
+     * Removes the terms before {@code index}, and records {@code term} as the term at {@code index} even if it was
+     * unknown.
+     */
     void beginAt(long index, long term) {
         int drop = 0;
         while (drop < size && (firsts[drop] <= index || terms[drop] == term)) {

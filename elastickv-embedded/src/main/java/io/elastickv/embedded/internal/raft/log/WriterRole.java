@@ -5,58 +5,68 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says which thread may write to the log: one at a time. The role belongs to the writer thread; while that sleeps,
- * another thread may borrow it.
+ * The exclusive right to write to the log. The role normally belongs to the writer thread. Another thread may borrow
+ * the role while the writer thread is parked.
  *
- * <p>What only the holder touches needs neither locks nor volatile fields: whoever gives the role away writes the
- * reference, and whoever has it next has read it since.
+ * <p>State that only the holder accesses needs neither locks nor volatile fields. The previous holder writes the atomic
+ * reference when it releases the role, and the next holder reads the reference, which establishes a happens-before
+ * relationship.
  *
- * <p>Whoever leaves work calls {@link #wake} after that, and whoever calls {@link #giveUp} looks for work after that.
- * Work and reference are volatile, and each side writes one before it reads the other, so one of the two sees what the
- * other did: no work is left lying.
+ * <p>A thread that queues work calls {@link #wake} afterwards, and a thread that calls {@link #release} checks the
+ * queue afterwards. Each side performs a volatile write before a volatile read of the other side's variable. At least
+ * one side therefore sees the other side's write, and no wake-up is lost.
  */
 final class WriterRole {
 
     private final Thread writer;
 
-    /** Null while the writer thread sleeps and nobody has borrowed the role. */
+    /**
+     * The thread that holds the role, or null while the writer thread is parked and no thread has borrowed the role.
+     */
     private final AtomicReference<@Nullable Thread> holder;
 
-    /** The role is the writer thread's, which need not run yet. */
+    /** Creates the role and assigns it to the writer thread, which need not be running yet. */
     WriterRole(Thread writer) {
         this.writer = writer;
         holder = new AtomicReference<>(writer);
     }
 
-    /** Takes the role for the calling thread; false if another one has it, or this one has it already. */
+    /**
+     * Acquires the role for the calling thread. Returns false if any thread, including the caller, already holds it.
+     */
     boolean borrow() {
         return holder.compareAndSet(null, Thread.currentThread());
     }
 
-    /** Whether the calling thread has the role. */
+    /** Returns whether the calling thread holds the role. */
     boolean isMine() {
         return holder.get() == Thread.currentThread();
     }
 
-    /** The holder gives the role up. */
-    void giveUp() {
+    /** Releases the role. Only the holder may call this method. */
+    void release() {
         holder.set(null);
     }
 
-    /** The borrower gives the role to the writer thread, with whatever it leaves undone. */
+    /** Passes a borrowed role to the writer thread, which finishes any remaining work. */
     void handOver() {
         holder.set(writer);
         LockSupport.unpark(writer);
     }
 
-    /** Any thread: gives the role to the writer thread and wakes it, if nobody has the role. */
+    /**
+     * Assigns the role to the writer thread and unparks that thread, if the role is free. May be called from any
+     * thread.
+     */
     void wake() {
         if (holder.get() == null && holder.compareAndSet(null, writer)) {
             LockSupport.unpark(writer);
         }
     }
 
-    /** The writer thread, after {@link #giveUp}: sleeps until the role is its own again. */
+    /**
+     * Parks until the role is assigned to the writer thread again. The writer thread calls this after {@link #release}.
+     */
     void await() {
         while (holder.get() != writer) {
             LockSupport.park(this);

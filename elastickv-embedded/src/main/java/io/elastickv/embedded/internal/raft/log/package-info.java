@@ -1,12 +1,12 @@
 /**
- * The write-ahead log: one per node, shared by all Raft groups of the node, so that one fdatasync makes the waiting
+ * The write-ahead log. Each node has one log that all its Raft groups share, so that one fdatasync makes the pending
  * writes of every group durable (group commit).
  *
- * <p>{@link io.elastickv.embedded.internal.raft.log.NodeLog} is the entrance. The bytes on disk are described in
- * {@code docs/formats.md}.
+ * <p>{@link io.elastickv.embedded.internal.raft.log.NodeLog} is the entry point. {@code docs/formats.md} describes the
+ * on-disk format.
  *
- * <p>Large because writer, reader and recovery share one format and one order of writing, which nothing outside may get
- * around.
+ * <p>Large because the writer, the reader and recovery share one format and one order of writes, which code outside the
+ * package must not bypass.
  */
 @NullMarked
 package io.elastickv.embedded.internal.raft.log;

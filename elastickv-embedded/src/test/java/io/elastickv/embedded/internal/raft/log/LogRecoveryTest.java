@@ -471,7 +471,7 @@ class LogRecoveryTest {
             assertThatThrownBy(() -> NodeLog.open(options(files)))
                     .isInstanceOf(LogFormatException.class)
                     .hasMessageContaining("has format version " + version)
-                    .hasMessageContaining("known is version 2")
+                    .hasMessageContaining("this release reads version 2")
                     .hasMessageContaining(FIRST.toString())
                     .hasMessageContaining(version == 1 ? "older than the first released" : "or a newer one");
         }
