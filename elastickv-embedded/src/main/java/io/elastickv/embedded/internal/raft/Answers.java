@@ -5,8 +5,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers outcomes to callbacks. Whoever asked may fail on the answer: neither the replica nor the next one is to
- * suffer.
+ * Invokes callbacks and logs any exception that they throw, so that a failing callback affects neither the replica nor
+ * the other callbacks.
  */
 final class Answers {
 
@@ -22,11 +22,11 @@ final class Answers {
         try {
             answer.run();
         } catch (RuntimeException | Error e) {
-            notTaken(e);
+            callbackFailed(e);
         }
     }
 
-    void notTaken(Throwable e) {
-        LOG.error("{}: whoever was told an outcome failed", GroupName.of(groupId), e);
+    void callbackFailed(Throwable e) {
+        LOG.error("{}: a callback threw an exception", GroupName.of(groupId), e);
     }
 }

@@ -7,20 +7,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies committed entries to the state machine, a bounded number per iteration of the loop, and answers their
- * proposers. Entries that are no longer in memory come from the log. On the group's loop.
+ * Applies committed entries to the state machine and completes their proposals. The number of entries per event-loop
+ * iteration is bounded. Entries that have been evicted from memory are read from the log. This class is used only on
+ * the group's event loop.
  */
 final class Applying {
 
     private static final int MAX_ENTRIES_PER_ITERATION = 1024;
     /**
-     * Of those that come from the log, for a replica that has to catch up: nobody waits for it, but others are on its
-     * loop.
+     * The maximum number of entries that a lagging replica reads from the log at once. The limit is lower because no
+     * request waits for this replica, whereas other groups share its event loop.
      */
     private static final int MAX_ENTRIES_FROM_LOG = 256;
 
     private static final long MAX_BYTES_PER_ITERATION = 8 << 20;
-    /** About what the log needs for an entry besides its payload. */
+    /** The approximate size of an entry in the log, excluding its payload. */
     private static final int ENTRY_OVERHEAD_BYTES = 32;
 
     private final RaftCore core;
@@ -50,7 +51,7 @@ final class Applying {
         this.term = term;
     }
 
-    /** Everything up to here may be applied. */
+    /** Records that the entries up to {@code upTo} are committed and may be applied. */
     void committed(long upTo) {
         commitIndex = Math.max(commitIndex, upTo);
     }
@@ -59,20 +60,20 @@ final class Applying {
         return commitIndex;
     }
 
-    /** The last entry applied. */
+    /** Returns the index of the last applied entry. */
     long index() {
         return index;
     }
 
-    /** Its term; 0 if there is none. */
+    /** Returns the term of the last applied entry, or 0 if no entry has been applied. */
     long term() {
         return term;
     }
 
-    /** Applies some; whether there are more that could be applied at once. */
+    /** Applies a bounded number of committed entries, and returns whether more entries could be applied immediately. */
     boolean some() {
         if (core.stateLost()) {
-            return false; // the next entry is not in the log: the state comes as a whole
+            return false; // The next entry is compacted, so a snapshot must be installed first.
         }
         long budget = MAX_ENTRIES_PER_ITERATION;
         while (index < commitIndex && budget > 0 && !readingLog) {
@@ -89,7 +90,7 @@ final class Applying {
         return budget == 0 && index < commitIndex;
     }
 
-    /** What is committed but not in memory is in the log. */
+    /** Starts reading committed entries from the log because they have been evicted from memory. */
     private void readLog(int most) {
         long last = Math.min(commitIndex, core.readableIndex());
         if (last > index) {
@@ -98,7 +99,10 @@ final class Applying {
         }
     }
 
-    /** What the log had; nothing if it no longer goes back so far, as after a snapshot was installed meanwhile. */
+    /**
+     * Applies the entries that were read from the log. The list is empty if the entries have been compacted, for
+     * example because a snapshot was installed in the meantime.
+     */
     private void read(List<LogEntry> entries) {
         readingLog = false;
         if (!entries.isEmpty() && entries.get(0).index() == index + 1) {
@@ -111,7 +115,7 @@ final class Applying {
         for (LogEntry entry : entries) {
             if (entry.term() != core.termAt(entry.index())) {
                 throw new IllegalStateException("the log has entry " + entry.index() + " of term " + entry.term()
-                        + ", committed is that of term " + core.termAt(entry.index()));
+                        + ", but the committed entry has term " + core.termAt(entry.index()));
             }
         }
     }
@@ -133,11 +137,11 @@ final class Applying {
             return stateMachine.apply(entry.index(), entry.payload());
         }
         stateMachine.skip(entry.index());
-        // A configuration is in effect since it was appended: its result only says that it is committed.
+        // A configuration takes effect when it is appended, so its result only signals that the entry is committed.
         return entry.kind() == EntryKind.CONFIGURATION ? entry.kind() : null;
     }
 
-    /** The state of another replica, as of this entry, took the place of the state machine's. */
+    /** Records that a snapshot whose last entry has the given index and term has replaced the state machine's state. */
     void installed(long newIndex, long newTerm) {
         index = newIndex;
         term = newTerm;

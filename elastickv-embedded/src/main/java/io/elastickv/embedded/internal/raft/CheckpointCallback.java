@@ -1,11 +1,14 @@
 package io.elastickv.embedded.internal.raft;
 
-/** Told the end of a checkpoint, exactly once, on the group's loop unless the loop has ended. */
+/**
+ * Receives the outcome of a checkpoint. The callback is called exactly once, on the group's event loop, unless the
+ * event loop has stopped.
+ */
 public interface CheckpointCallback {
 
-    /** A durable copy of the state was made. */
+    /** Called when the checkpoint is durable. */
     void saved(GroupSnapshots.Snapshot snapshot);
 
-    /** None was made; the replica goes on as before. */
+    /** Called if the checkpoint could not be written. The replica continues to run. */
     void failed(Throwable cause);
 }

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Reads entries of a group that are no longer in memory: what the log's reader thread has found comes to the group's
- * loop.
+ * Reads a group's entries that have been evicted from memory, and passes the results from the log's reader thread to
+ * the group's event loop.
  */
 final class EntryReader {
 
@@ -21,7 +21,10 @@ final class EntryReader {
         this.log = log;
     }
 
-    /** Gives the entries to {@code consumer}, on the loop; none if the log has them no more. */
+    /**
+     * Reads entries and passes them to {@code consumer} on the event loop. The list is empty if the entries have been
+     * compacted or the read ran out of memory.
+     */
     void read(long fromIndex, long toIndex, int maxEntries, long maxBytes, Consumer<List<LogEntry>> consumer) {
         log.read(fromIndex, toIndex, maxEntries, maxBytes, new LogReadCallback() {
             @Override
@@ -36,10 +39,11 @@ final class EntryReader {
             @Override
             public void failed(Throwable cause) {
                 if (cause instanceof EntriesGoneException) {
-                    // Compacted since they were asked for: the core will see that the peer needs the state.
+                    // The entries were compacted after the request. The core will notice that the peer needs a
+                    // snapshot.
                     entries(List.of());
                 } else if (cause instanceof OutOfMemoryError) {
-                    entries(List.of()); // they are asked for again
+                    entries(List.of()); // The caller will retry the read.
                 } else {
                     group.loop().executeUnlessEnded(() -> group.fail("reading the write-ahead log failed", cause));
                 }

@@ -17,12 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One thread that owns several replica groups and router shards. One iteration takes all work that waits, lets every
- * group that was touched emit its effects once, and hands log writes and messages on in one batch each: batch size is
- * what decides the CPU time per operation.
+ * A thread that runs several replica groups and their request routing. Each iteration runs the queued tasks, lets every
+ * affected group emit its effects once, and then submits all log writes and all messages in one batch each. The size of
+ * these batches determines the CPU time per operation.
  *
- * <p>Nothing that runs here may block, except that the loop waits for the disk where that is quick: see
- * {@link NodeLog#commitHere}. {@link #execute} may be called from any thread, all else only on the loop.
+ * <p>Code on the event loop must not block. The only exception is that the event loop syncs the log itself when the
+ * disk is fast; see {@link NodeLog#commitHere}. {@link #execute} may be called from any thread. Unless documented
+ * otherwise, all other methods must be called on the event loop.
  */
 public final class EventLoop implements Executor, AutoCloseable {
 
@@ -31,35 +32,38 @@ public final class EventLoop implements Executor, AutoCloseable {
     private static final int MAX_TASKS_PER_ITERATION = 8192;
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    /** Something that is told of the passing of time. */
+    /** A component that the event loop calls periodically. */
     public interface Ticker {
-        /** Called every {@value EventLoop#TICK_NANOS} ns or so, with the monotonic clock in ns. */
+        /**
+         * Called about every {@value EventLoop#TICK_NANOS} nanoseconds with the current monotonic time in nanoseconds.
+         */
         void tick(long nowNanos);
     }
 
     /**
-     * What is around a loop: where it waits, sends, and tells others. For the loop's thread, except {@link #wakeup}.
+     * Connects an event loop to its network I/O and to other components. Except for {@link #wakeup}, the methods are
+     * called on the event loop's thread.
      */
     public interface Surroundings {
-        /** The loop begins. */
+        /** Called when the event loop starts. */
         void started();
 
-        /** Waits until something has come, {@link #wakeup} is called, or the time is over. */
+        /** Blocks until input arrives, {@link #wakeup} is called, or {@code nanos} have elapsed. */
         void await(long nanos);
 
-        /** Ends a wait, or the next one. Any thread. */
+        /** Makes the current or the next call to {@link #await} return. May be called from any thread. */
         void wakeup();
 
-        /** Takes what has come, without waiting: the beginning of an iteration. */
+        /** Processes the input that has arrived, without blocking. Called at the start of each iteration. */
         void receive();
 
-        /** Lets go what was sent since the last call. Must not block. */
+        /** Flushes the messages that were queued since the last call. Must not block. */
         void send();
 
-        /** The end of an iteration, after all else. */
+        /** Called at the end of each iteration, after the messages have been sent. */
         void iterated();
 
-        /** The loop ends. */
+        /** Called when the event loop stops. */
         void close();
     }
 
@@ -83,29 +87,29 @@ public final class EventLoop implements Executor, AutoCloseable {
     private long nowMillis;
     private long nextTickNanos;
 
-    /** Whose turn it is in a tick, during which tickers may be removed. */
+    /** The index of the next ticker to call. This is a field because tickers may be removed during a tick. */
     private int nextTicker;
 
-    /** Whether this iteration has left a batch at the log. */
+    /** Whether this iteration has submitted a batch to the log. */
     private boolean submitted;
 
     private final Starvation starvation;
 
-    /** The time that was spent waiting for work or for the disk. */
+    /** The total time that the event loop has spent waiting for work or for the disk. */
     private volatile long waitedNanos;
 
     /**
-     * Makes a loop; {@link #start()} starts it.
+     * Creates an event loop, which runs once {@link #start()} is called.
      *
-     * @param name the thread's name
-     * @param log where the groups of this loop write; null if the node has no storage
+     * @param name the name of the thread
+     * @param log the log to which this event loop's groups write, or null if the node stores no data
      * @param wallMillis the wall clock
      */
     public EventLoop(String name, @Nullable NodeLog log, LongSupplier wallMillis, Surroundings surroundings) {
         this(name, log, System::nanoTime, wallMillis, surroundings);
     }
 
-    /** A loop on the monotonic clock {@code nanos}. */
+    /** Creates an event loop that uses {@code nanos} as its monotonic clock. */
     EventLoop(
             String name,
             @Nullable NodeLog log,
@@ -129,13 +133,13 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     /**
-     * Runs {@code task} on the loop, soon. Thread-safe.
+     * Queues {@code task} for execution on the event loop. May be called from any thread.
      *
-     * @throws RejectedExecutionException if the loop has ended or is being closed
+     * @throws RejectedExecutionException if the event loop has stopped or is being closed
      */
     @Override
     public void execute(Runnable task) {
-        // Only its own tasks may add to a loop that is to end, so that it does end.
+        // A closing event loop accepts tasks only from its own thread, so that its queue eventually drains.
         if (terminated || (stopped && !inLoop())) {
             throw new RejectedExecutionException(thread.getName() + " has ended");
         }
@@ -144,17 +148,20 @@ public final class EventLoop implements Executor, AutoCloseable {
             surroundings.wakeup();
         }
         if (terminated) {
-            // The loop ended between the check and the offer, perhaps too early to see the task.
+            // The event loop stopped between the check and the offer, and may have missed the task.
             runLateTasks();
         }
     }
 
-    /** Runs {@code task} on the loop, soon, or not at all if the loop has ended. Thread-safe. */
+    /**
+     * Queues {@code task} like {@link #execute}, but drops the task if the event loop has stopped. May be called from
+     * any thread.
+     */
     public void executeUnlessEnded(Runnable task) {
         try {
             execute(task);
         } catch (RejectedExecutionException e) {
-            LOG.debug("{} has ended, a task is dropped", thread.getName());
+            LOG.debug("dropping a task because event loop {} has stopped", thread.getName());
         }
     }
 
@@ -165,38 +172,42 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     /**
-     * Whether the caller runs on a loop, be it of this node or another: whoever waits there holds up what it waits for.
+     * Returns whether the calling thread is an event loop of any node in this JVM. Such a thread must not block,
+     * because it would delay the work that it is waiting for.
      */
     public static boolean isOnAny() {
         return Thread.currentThread() instanceof LoopThread;
     }
 
-    /** Whether the caller runs on the loop. */
+    /** Returns whether the calling thread is this event loop's thread. */
     public boolean inLoop() {
         return Thread.currentThread() == thread;
     }
 
-    /** The monotonic clock, read once per iteration. */
+    /** Returns the monotonic time, which is cached and refreshed in each iteration. */
     public long nowNanos() {
         return nowNanos;
     }
 
-    /** The wall clock in milliseconds. */
+    /** Returns the current wall-clock time in milliseconds. */
     public long wallMillis() {
         return wallMillis.getAsLong();
     }
 
-    /** The wall clock, read once per iteration, after its tasks: for ticks and for groups that are processed. */
+    /**
+     * Returns the wall-clock time that was cached after this iteration's tasks. Ticks and group processing use this
+     * value.
+     */
     long nowMillis() {
         return nowMillis;
     }
 
-    /** Adds something to be ticked. */
+    /** Registers a ticker for the regular ticks. */
     public void addTicker(Ticker ticker) {
         tickers.add(ticker);
     }
 
-    /** Removes what {@link #addTicker} added. */
+    /** Removes a ticker that {@link #addTicker} has registered. */
     public void removeTicker(Ticker ticker) {
         int at = tickers.indexOf(ticker);
         if (at >= 0) {
@@ -208,14 +219,14 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     /**
-     * Lets {@code ticker} be ticked once at {@code atNanos} of {@link #nowNanos()}, beside the regular ticks, if it has
-     * any.
+     * Schedules a single call to {@code ticker} at {@code atNanos}, on the clock of {@link #nowNanos()}. The call is in
+     * addition to any regular ticks.
      */
     public void tickAt(Ticker ticker, long atNanos) {
         alarms.add(new Alarm(atNanos, ticker));
     }
 
-    /** Lets {@code group} emit its effects at the end of this iteration. */
+    /** Schedules {@code group} to emit its effects at the end of this iteration. */
     void markDirty(ReplicaGroup group) {
         if (!group.dirty) {
             group.dirty = true;
@@ -227,7 +238,7 @@ public final class EventLoop implements Executor, AutoCloseable {
         try {
             runGuarded(surroundings::started);
             while (true) {
-                // Tasks that have come meanwhile keep it from waiting in park().
+                // If tasks have arrived in the meantime, park() returns without waiting.
                 if (iterateGuarded() && !dirty.isEmpty()) {
                     continue;
                 }
@@ -246,8 +257,8 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     /**
-     * The loop must outlive what the application does to the memory that they share: callers wait for it without a
-     * limit.
+     * Runs one iteration and logs any failure. The event loop must survive even if the application exhausts the shared
+     * heap, because callers wait for the event loop without a timeout.
      */
     private boolean iterateGuarded() {
         try {
@@ -258,7 +269,7 @@ public final class EventLoop implements Executor, AutoCloseable {
         }
     }
 
-    /** Does once what there is to do; whether there is more. */
+    /** Runs one iteration, and returns whether more work may be pending. */
     boolean iterate() {
         int taken = 0;
         nowNanos = nanos.getAsLong();
@@ -288,17 +299,19 @@ public final class EventLoop implements Executor, AutoCloseable {
             submitted = false;
             if (inLoop()) {
                 long before = nanos.getAsLong();
-                // Last: the other nodes write, and the callers go on, meanwhile.
+                // The sync comes last, so that the other nodes write their logs and the callers continue in parallel.
                 log.commitHere(starvation.isStarved(before, waitedNanos));
                 waited(before);
             } else {
-                log.commitSoon(); // somebody steps the loop, and decides when the disk is done
+                log.commitSoon(); // A test or simulation steps this loop and decides when the write completes.
             }
         }
         return taken > 0 || !dirty.isEmpty();
     }
 
-    /** Runs what came when the loop had ended: one task at a time, whoever runs them. */
+    /**
+     * Runs the tasks that were queued after the event loop stopped. The lock keeps the tasks sequential on any thread.
+     */
     private void runLateTasks() {
         synchronized (lateTasks) {
             Runnable late;
@@ -321,20 +334,20 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     private void waited(long sinceNanos) {
-        long before = waitedNanos; // nobody else writes it
+        long before = waitedNanos; // Only the event loop writes this field.
         waitedNanos = before + nanos.getAsLong() - sinceNanos;
     }
 
     /**
-     * How long the loop has waited for work or for the disk since its start, in nanoseconds. The rest of the time it
-     * worked, or had work and waited for a processor. Any thread.
+     * Returns the nanoseconds that the event loop has spent waiting for work or for the disk since it started. For the
+     * rest of the time, the event loop was either running or waiting for a CPU. May be called from any thread.
      */
     public long waitedNanos() {
         return waitedNanos;
     }
 
     private void processDirty() {
-        // Every group is processed at most once per iteration, so that a busy one cannot starve tasks and ticks.
+        // Each group is processed at most once per iteration, so that a busy group cannot starve tasks and ticks.
         int count = dirty.size();
         if (count == 0) {
             return;
@@ -349,7 +362,7 @@ public final class EventLoop implements Executor, AutoCloseable {
             try {
                 group.process(batch);
             } catch (RuntimeException | Error e) {
-                report("a group failed", e); // what the others write must reach the log all the same
+                report("a group failed", e); // The other groups' writes must still reach the log.
             }
         }
         if (batch.hasWrites() && log != null) {
@@ -357,7 +370,8 @@ public final class EventLoop implements Executor, AutoCloseable {
                 log.submitQuietly(batch.logBatch());
                 submitted = true;
             } catch (RuntimeException | Error e) {
-                // Refused as a whole: what was to be written never will be, and the loop must outlive that.
+                // The log rejected the whole batch, so none of it will be written. The groups fail, but the event loop
+                // continues.
                 batch.fail(e);
             }
         }
@@ -375,7 +389,7 @@ public final class EventLoop implements Executor, AutoCloseable {
         try {
             LOG.error("{} on {}", what, Thread.currentThread().getName(), failure);
         } catch (RuntimeException | Error e) {
-            // No memory for that either; what failed is known by what does not happen.
+            // Logging failed too, probably for lack of memory, so the failure cannot be reported.
         }
     }
 
@@ -387,7 +401,10 @@ public final class EventLoop implements Executor, AutoCloseable {
         }
     }
 
-    /** Lets the loop run what waits and end; waits for that up to five seconds. Idempotent. */
+    /**
+     * Stops the event loop after it has run the queued tasks, and waits up to five seconds for the thread to end. This
+     * method is idempotent.
+     */
     @Override
     public void close() {
         stopped = true;
@@ -411,14 +428,15 @@ public final class EventLoop implements Executor, AutoCloseable {
             }
         }
         if (thread.isAlive()) {
-            LOG.warn("{} did not end within 5 s", thread.getName());
+            LOG.warn(
+                    "event loop {} did not stop within 5 s; a thread dump shows where it is blocked", thread.getName());
         }
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /** The log writes of one iteration, and whom to tell when they are durable. */
+    /** The log writes of one event-loop iteration, together with the groups to notify when the writes are durable. */
     static final class LoopBatch implements LogBatch.Completion {
 
         private final EventLoop loop;

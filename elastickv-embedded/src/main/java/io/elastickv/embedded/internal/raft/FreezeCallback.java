@@ -1,20 +1,24 @@
 package io.elastickv.embedded.internal.raft;
 
-/** Told what becomes of a freeze, on the group's loop; must not block. */
+/**
+ * Receives the progress of a freeze, which temporarily holds back a group's proposals. The methods are called on the
+ * group's event loop and must not block.
+ */
 public interface FreezeCallback {
 
     /**
-     * The group stands still: everything in the log is applied, and nothing is added. Called at most once.
+     * Called when the group is frozen, which means that the whole log is applied and no entries are being added. This
+     * method is called at most once.
      *
-     * @param token for {@link ReplicaGroup#thaw}
-     * @param index of the last entry
-     * @param term in which this replica leads
+     * @param token the token to pass to {@link ReplicaGroup#thaw}
+     * @param index the index of the last entry
+     * @param term the term in which this replica is the leader
      */
     void frozen(long token, long index, long term);
 
     /**
-     * The freeze has ended by itself: proposals go on. Called at most once, before {@link #frozen} or after it, but not
-     * after the {@linkplain ReplicaGroup#thaw thaw}.
+     * Called when the freeze was refused or has ended prematurely, so proposals are not held back. This method is
+     * called at most once. The call may come before or after {@link #frozen}, but not after {@link ReplicaGroup#thaw}.
      */
     void broken(String reason);
 }

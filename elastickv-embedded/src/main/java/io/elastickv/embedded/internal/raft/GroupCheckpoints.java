@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The durable copies of a group's state, as its loop sees them: at most one is being written, at most one being
- * fetched, and one that was fetched waits here until nothing is being written. On the group's loop.
+ * Coordinates a group's checkpoints and incoming snapshots. At most one checkpoint is written at a time, and at most
+ * one snapshot is fetched at a time. A fetched snapshot is installed only while no checkpoint is being written. This
+ * class is used only on the group's event loop.
  */
 final class GroupCheckpoints {
 
@@ -30,7 +31,7 @@ final class GroupCheckpoints {
     private final Answers answers;
     private final Runnable onChange;
 
-    /** What there is, newest first. */
+    /** The retained checkpoints, newest first. */
     private List<Snapshot> kept;
 
     private long bytesSinceNewest;
@@ -41,7 +42,11 @@ final class GroupCheckpoints {
     private long retryAtNanos = NEVER;
     private boolean closed;
 
-    /** @param onChange called on the loop when there is something new to do */
+    /**
+     * Creates the coordinator for one group.
+     *
+     * @param onChange called on the event loop when the group has new work to process
+     */
     GroupCheckpoints(
             int groupId,
             EventLoop loop,
@@ -71,9 +76,9 @@ final class GroupCheckpoints {
         bytesSinceNewest += bytes;
     }
 
-    // ---- writing one
+    // ---- writing a checkpoint
 
-    /** Takes hold of the state as it is now and lets {@code background} write it. */
+    /** Captures the current state and writes it as a checkpoint on the {@code background} executor. */
     void save(long index, long term, Configuration configuration, Executor background, CheckpointCallback callback) {
         if (writing != null || incoming != null) {
             answers.tell(() -> callback.failed(new IllegalStateException(
@@ -91,14 +96,14 @@ final class GroupCheckpoints {
         long coveredBytes = bytesSinceNewest;
         try {
             background.execute(() -> write(capture, coveredBytes, callback));
-        } catch (RuntimeException | Error e) { // rejected, or there is no thread to be had
+        } catch (RuntimeException | Error e) { // The task was rejected, or no thread could be created.
             capture.close();
             writing = null;
             answers.tell(() -> callback.failed(e));
         }
     }
 
-    /** Background. */
+    /** Writes the checkpoint. Runs on a background thread. */
     private void write(Capture capture, long coveredBytes, CheckpointCallback callback) {
         try {
             List<Snapshot> now = capture.write();
@@ -128,12 +133,12 @@ final class GroupCheckpoints {
         }
     }
 
-    // ---- fetching one
+    // ---- fetching a snapshot
 
-    /** Fetches what the core asks for. */
+    /** Starts fetching the snapshot that the core has requested. */
     void fetch(FetchSnapshot wanted) {
         if (incoming != null) {
-            return; // one is here; if it does not suffice the core asks again
+            return; // A fetched snapshot is pending. If it is insufficient, the core requests another.
         }
         retryAtNanos = NEVER;
         long fetch = ++fetches;
@@ -170,25 +175,28 @@ final class GroupCheckpoints {
 
     private void fetchFailed(long fetch, FetchSnapshot wanted, Throwable cause) {
         if (closed || fetch != fetches || incoming != null) {
-            return; // another fetch took its place
+            return; // This fetch is obsolete.
         }
         retryLater();
         LOG.warn(
-                "{}: the state could not be fetched from {}, again in {} ms: {}",
+                "{}: a snapshot could not be fetched from {}; retrying in {} ms: {}",
                 GroupName.of(groupId),
                 MemberId.node(wanted.from()),
                 (retryAtNanos - loop.nowNanos()) / 1_000_000,
                 cause.toString());
     }
 
-    /** What was fetched is of no use. */
+    /** Schedules another fetch with exponential backoff, because the last fetch failed or its snapshot was unusable. */
     void retryLater() {
         long delay = Math.min(LONGEST_RETRY_NANOS, FIRST_RETRY_NANOS << Math.min(fetchFailures, 10));
         fetchFailures++;
         retryAtNanos = loop.nowNanos() + delay;
     }
 
-    /** Whether it is time to tell the core that the fetch failed, so that it asks again. */
+    /**
+     * Returns whether the backoff has elapsed. The caller then reports the failure to the core, which requests a
+     * snapshot again.
+     */
     boolean retryDue(long nowNanos) {
         if (retryAtNanos == NEVER || nowNanos - retryAtNanos < 0) {
             return false;
@@ -197,25 +205,25 @@ final class GroupCheckpoints {
         return true;
     }
 
-    /** What was fetched and can be installed now; passes to the caller. */
+    /** Returns a fetched snapshot that can be installed, or null. The caller takes ownership of the snapshot. */
     @Nullable
     Incoming takeIncoming() {
         if (writing != null) {
-            return null; // what is being written is a part of the present state
+            return null; // The checkpoint in progress still refers to the current state.
         }
         Incoming taken = incoming;
         incoming = null;
         return taken;
     }
 
-    /** What was fetched took the place of the state. */
+    /** Records that a fetched snapshot has replaced the state machine's state. */
     void installed(Snapshot snapshot) {
         fetchFailures = 0;
         bytesSinceNewest = 0;
         kept = List.of(snapshot);
     }
 
-    /** Ends what is being fetched. What is being written ends by itself. */
+    /** Cancels any fetch and discards a pending snapshot. A checkpoint that is being written runs to completion. */
     void close() {
         closed = true;
         Incoming waiting = incoming;

@@ -3,17 +3,18 @@ package io.elastickv.embedded.internal.raft;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import org.jspecify.annotations.Nullable;
 
-/** Told what happens to a group. Called on the group's loop; must not block. */
+/** Receives the events of a group. The methods are called on the group's event loop and must not block. */
 public interface GroupListener {
 
-    /** The leader or the term changed. */
+    /** Called when the leader or the term has changed. */
     void leaderChanged(int groupId, long term, @Nullable String leader);
 
     /**
-     * The members, by their ids, are these for sure: told once at the start, and when a change of them is committed.
+     * Called with the committed configuration, once at startup and then whenever a membership change is committed. The
+     * configuration names members by their {@link MemberId}.
      */
     default void configurationChanged(int groupId, Configuration committed) {}
 
-    /** The replica stopped for good. */
+    /** Called when the replica has failed and stopped permanently. */
     void failed(int groupId, String reason, Throwable cause);
 }

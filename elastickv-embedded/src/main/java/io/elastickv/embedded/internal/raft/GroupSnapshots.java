@@ -4,98 +4,107 @@ import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.util.List;
 
 /**
- * The durable copies of one group's state machine. The group says when one is made, and when one is fetched from
- * another replica and takes the state's place; how that is done is the business of whoever implements this.
+ * Stores and transfers the checkpoints of one group's state machine. The group decides when to write a checkpoint, and
+ * when to fetch and install a snapshot from another replica. The implementation decides how.
  */
 public interface GroupSnapshots {
 
     /**
-     * A durable copy.
+     * Describes a checkpoint or a snapshot.
      *
-     * @param index of the last entry that is in it
-     * @param term of that entry
-     * @param bytes its size
-     * @param keys how many entries the state has
-     * @param epoch which grows when the state's owner gives something away
+     * @param index the index of the last included entry
+     * @param term the term of the last included entry
+     * @param bytes the size in bytes
+     * @param keys the number of keys in the state
+     * @param epoch the shard's epoch, which increases when its slot ownership changes
      */
     record Snapshot(long index, long term, long bytes, long keys, long epoch) {}
 
     /**
-     * Takes hold of the state as it is now. On the group's loop; takes microseconds. The state machine may go on at
-     * once.
+     * Creates a copy-on-write view of the current state. This method is called on the group's event loop and takes only
+     * microseconds. The state machine may continue to apply entries immediately afterwards.
      *
-     * @param index of the last entry applied
-     * @param term of that entry
-     * @param configuration the members as of that entry
+     * @param index the index of the last applied entry
+     * @param term the term of the last applied entry
+     * @param configuration the configuration as of the last applied entry
      */
     Capture capture(long index, long term, Configuration configuration);
 
     /**
-     * Fetches the state of the replica on {@code node}, makes it durable here and gets it ready to take the place of
-     * the state machine's. On the group's loop; does not block.
+     * Starts fetching a snapshot from the replica on {@code node}. The snapshot is made durable locally and prepared
+     * for installation. This method is called on the group's event loop and does not block.
      *
-     * @param leastIndex the log of that replica no longer reaches back to entries at or below this one
-     * @param callback told the end, on any thread
+     * @param leastIndex the minimum index that the snapshot must include, because the other replica has compacted its
+     *     log up to this index
+     * @param callback receives the outcome, on any thread
      */
     void fetch(String node, long leastIndex, FetchCallback callback);
 
-    /** Gives up what is being fetched, if anything is; its callback is told. On the group's loop. */
+    /** Cancels the fetch in progress, if any, and notifies its callback. Called on the group's event loop. */
     void cancelFetch();
 
     /**
-     * The entry up to which the log may go as far as those are concerned who fetch the state from here, or just did;
-     * {@link Long#MAX_VALUE} if nobody does. Any thread.
+     * Returns the index up to which the log may be compacted without affecting the replicas that are fetching, or have
+     * just fetched, a snapshot from this replica. Returns {@link Long#MAX_VALUE} if there are no such replicas. May be
+     * called from any thread.
      */
     long leasedIndex();
 
     /**
-     * The node follows this leader's log: a state that it has fetched is in use there, and no reason to keep the log.
+     * Records that the replica on {@code node} is replicating this leader's log again. The log need not be retained any
+     * longer for a snapshot that the node has fetched.
      */
     void follows(String node);
 
-    /** A state that was taken hold of. */
+    /** A copy-on-write view of the state, from which a checkpoint is written. */
     interface Capture extends AutoCloseable {
 
         /**
-         * Writes it, durably. Blocks; once, on a thread that may.
+         * Writes the view as a durable checkpoint. This method blocks, so it must run on a background thread. It may be
+         * called only once.
          *
-         * @return what is kept from now on, the newest first, this one among them
-         * @throws RuntimeException if it cannot be written; what was there before still is
+         * @return the retained checkpoints, newest first, including the new checkpoint
+         * @throws RuntimeException if the checkpoint cannot be written; the existing checkpoints remain intact
          */
         List<Snapshot> write();
 
-        /** Lets go of the state. Any thread, any number of times; always to be called. */
+        /** Releases the view. This method must always be called. It is idempotent and may be called from any thread. */
         @Override
         void close();
     }
 
-    /** Told the end of a fetch, exactly once. */
+    /** Receives the outcome of a fetch, exactly once. */
     interface FetchCallback {
 
-        /** The state is here; whoever is told has to {@link Incoming#close()} it. */
+        /**
+         * Called when the snapshot has been fetched. The callback is responsible for calling {@link Incoming#close()}.
+         */
         void fetched(Incoming incoming);
 
-        /** It could not be fetched. */
+        /** Called if the snapshot could not be fetched. */
         void failed(Throwable cause);
     }
 
-    /** The state of another replica, durable here, and loaded beside the present one. */
+    /** A fetched snapshot that is durable locally and has been loaded alongside the current state. */
     interface Incoming extends AutoCloseable {
 
-        /** What it is. */
+        /** Returns the description of the snapshot. */
         Snapshot snapshot();
 
-        /** The members as of its last entry. */
+        /** Returns the configuration as of the snapshot's last entry. */
         Configuration configuration();
 
         /**
-         * Puts it in the place of the state machine's state. On the group's loop; takes microseconds.
+         * Replaces the state machine's state with the snapshot. This method is called on the group's event loop and
+         * takes only microseconds.
          *
-         * @throws RuntimeException if that is not possible; the old state is still there then
+         * @throws RuntimeException if the snapshot cannot be installed; the previous state remains in place
          */
         void install();
 
-        /** Frees what was not installed. Any thread, any number of times. */
+        /**
+         * Releases the snapshot unless it was installed. This method is idempotent and may be called from any thread.
+         */
         @Override
         void close();
     }

@@ -1,6 +1,9 @@
 package io.elastickv.embedded.internal.raft;
 
-/** Ticks a group: on every tick of its loop, or only at its deadline while it is quiescent. On the group's loop. */
+/**
+ * Controls when a group is ticked. An active group receives every tick of its event loop, whereas a quiescent group is
+ * ticked only at its next deadline. This class is used only on the group's event loop.
+ */
 final class GroupTimer {
 
     private final EventLoop loop;
@@ -14,12 +17,12 @@ final class GroupTimer {
         this.group = group;
     }
 
-    /** Whether the regular ticks are left out. Thread-safe. */
+    /** Returns whether the regular ticks are suspended. May be called from any thread. */
     boolean isSuspended() {
         return suspended;
     }
 
-    /** Leaves the regular ticks out; the next one comes at {@code deadlineNanos} at the latest. */
+    /** Suspends the regular ticks, and ensures that the group is ticked no later than {@code deadlineNanos}. */
     void suspendUntil(long deadlineNanos) {
         if (!suspended) {
             suspended = true;
@@ -46,7 +49,7 @@ final class GroupTimer {
         }
     }
 
-    /** The group has ended. */
+    /** Removes the group from the regular ticks because the group has stopped. */
     void stop() {
         suspended = false;
         loop.removeTicker(group);

@@ -2,10 +2,15 @@ package io.elastickv.embedded.internal.raft;
 
 import io.elastickv.embedded.internal.raft.core.RaftMessage;
 
-/** Sends a group's messages. May drop, delay, duplicate and reorder; must not block. */
+/**
+ * Sends a group's Raft messages. An implementation may drop, delay, duplicate and reorder messages, but must not block.
+ */
 public interface GroupTransport {
 
-    /** Sends {@code message} to the member {@code peer} (its {@link MemberId}) of group {@code groupId}, if it can. */
+    /**
+     * Sends {@code message} on a best-effort basis to the member of group {@code groupId} whose {@link MemberId} is
+     * {@code peer}.
+     */
     void send(String peer, int groupId, RaftMessage message);
 
     /**

@@ -4,20 +4,23 @@ import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.core.Role;
 
 /**
- * Detects short gaps in leadership (a transfer, or an own campaign), in which requests wait instead of being refused.
- * Whoever is sent away meanwhile knows no better place to go, and comes again after a pause that is longer than all of
- * that takes. On the group's loop.
+ * Detects short periods without a leader, during a leadership transfer or this replica's own campaign, in which
+ * requests should wait instead of being rejected. A rejected caller would not know which replica to try next, and its
+ * retry delay would be longer than the gap itself. This class is used only on the group's event loop.
  */
 final class LeaderGap {
 
-    /** Many times what a handover takes; whoever waits for longer is told that there is no leader. */
+    /**
+     * The maximum time for which requests are held, which is many times the duration of a leadership transfer. After
+     * this time, requests fail because there is no leader.
+     */
     static final long MOST_NANOS = 200_000_000L;
 
     private boolean handingOver;
     private boolean open;
     private long openedNanos;
 
-    /** Takes note of how things stand; before any of the questions. */
+    /** Updates the detector from the core's state. Must be called before the query methods. */
     void observe(RaftCore core, long nowNanos) {
         if (core.transferTarget() != null) {
             handingOver = true;
@@ -33,12 +36,18 @@ final class LeaderGap {
         open = leaderless;
     }
 
-    /** Whether proposals are to wait: this leader would refuse them, or it is not known yet who takes them. */
+    /**
+     * Returns whether proposals should wait, because a leadership transfer is in progress or the next leader is not
+     * known yet.
+     */
     boolean holdsProposals(RaftCore core, long nowNanos) {
         return core.transferTarget() != null || holdsReads(nowNanos);
     }
 
-    /** Whether reads are to wait: it is not known yet who answers them. A leader that hands over still does. */
+    /**
+     * Returns whether reads should wait because the next leader is not known yet. A leader still serves reads while it
+     * is transferring its leadership.
+     */
     boolean holdsReads(long nowNanos) {
         return open && nowNanos - openedNanos < MOST_NANOS;
     }

@@ -10,31 +10,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the leadership to where the placement wants it, so that leaders stay spread over the nodes: with an election
- * when the group is new, with a transfer a while after the preferred leader's node came back. On the group's loop.
+ * Moves a group's leadership to the preferred leader that the placement has chosen, so that leaders stay spread across
+ * the nodes. In a new group, the preferred leader campaigns first. When the preferred leader's node returns after an
+ * outage, the current leader transfers the leadership back after a delay. This class is used only on the group's event
+ * loop.
  */
 final class LeaderPreference {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderPreference.class);
 
-    /** How long after a preferred leader came back its leadership is handed over, so that a flapping node gets none. */
+    /**
+     * The time for which the preferred leader must be reachable before the leadership is transferred back. The delay
+     * keeps the leadership away from a flapping node.
+     */
     private static final long HAND_BACK_AFTER_NANOS = 3_000_000_000L;
 
-    /** How long an election may take before another is started. */
+    /** The extra time that a candidate gets to finish its election before another election attempt is started. */
     private static final long CANDIDATE_NANOS = 100_000_000L;
 
     /**
-     * The replicas of a shard that was split off come into being within milliseconds of each other, and callers wait.
+     * The initial retry delay for a group that a split has created. The delay is short because the group's replicas are
+     * created within milliseconds of each other, and requests are waiting.
      */
-    private static final long PAUSE_AT_BIRTH_NANOS = 2_000_000L;
+    private static final long PAUSE_AFTER_SPLIT_NANOS = 2_000_000L;
 
-    private static final long LONGEST_PAUSE_AT_BIRTH_NANOS = 8_000_000L;
+    private static final long LONGEST_PAUSE_AFTER_SPLIT_NANOS = 8_000_000L;
 
-    /** The others may open theirs any moment, so it is tried again soon at first, and then ever later. */
+    /**
+     * The initial retry delay for other campaigns. The other replicas may start at any time, so the delay starts short
+     * and then doubles.
+     */
     private static final long FIRST_PAUSE_NANOS = 20_000_000L;
 
     private static final long LONGEST_PAUSE_NANOS = 160_000_000L;
-    /** Longer than a heartbeat interval: a leader that there is has said so by then. */
+    /**
+     * The delay before a campaign after a restart. The delay exceeds the heartbeat interval, so an existing leader has
+     * contacted this replica by then.
+     */
     private static final long CAMPAIGN_AFTER_RESTART_NANOS = 150_000_000L;
 
     private static final long NEARLY_CAUGHT_UP_ENTRIES = 1000;
@@ -56,7 +68,7 @@ final class LeaderPreference {
         this.core = core;
     }
 
-    /** Another node shall lead from now on; whoever decided that has the leadership handed over. */
+    /** Sets the preferred leader. The caller is responsible for transferring the leadership to that node. */
     void prefer(@Nullable String node) {
         if (!Objects.equals(node, preferredNode)) {
             preferredNode = node;
@@ -70,7 +82,7 @@ final class LeaderPreference {
         }
     }
 
-    /** Starts an election now, and again every now and then until there is a leader. */
+    /** Campaigns immediately, and retries with backoff until the group has a leader. */
     void campaign(long nowNanos) {
         campaignAgainNanos = nowNanos + pauseNanos;
         pauseNanos = Math.min(2 * pauseNanos, longestPauseNanos);
@@ -81,20 +93,23 @@ final class LeaderPreference {
         campaignAgainNanos = nowNanos + CAMPAIGN_AFTER_RESTART_NANOS;
     }
 
-    /** As {@link #campaign}, but soon again at first. */
+    /** Campaigns like {@link #campaign}, but with the shorter retry delays for a group that a split has created. */
     void campaignAtBirth(long nowNanos) {
-        pauseNanos = PAUSE_AT_BIRTH_NANOS;
-        longestPauseNanos = LONGEST_PAUSE_AT_BIRTH_NANOS;
+        pauseNanos = PAUSE_AFTER_SPLIT_NANOS;
+        longestPauseNanos = LONGEST_PAUSE_AFTER_SPLIT_NANOS;
         campaign(nowNanos);
     }
 
-    /** When the next election is to be started if there is no leader by then; {@link Long#MIN_VALUE} for never. */
+    /**
+     * Returns the time of the next election attempt if there is still no leader, or {@link Long#MIN_VALUE} if no
+     * attempt needs to be scheduled.
+     */
     long campaignAgainNanos() {
-        // While the votes are awaited, the usual ticks will do.
+        // While a candidate waits for votes, the regular ticks are sufficient.
         return campaignAgainNanos != NEVER && core.role() == Role.CANDIDATE ? NEVER : campaignAgainNanos;
     }
 
-    /** Whether nothing waits for a {@link #tick}. */
+    /** Returns whether no campaign or transfer is pending, so that {@link #tick} has no work to do. */
     boolean isIdle() {
         return campaignAgainNanos == NEVER && handBackAtNanos == NEVER;
     }
@@ -102,7 +117,7 @@ final class LeaderPreference {
     void tick(long nowNanos) {
         if (campaignAgainNanos != NEVER && nowNanos - campaignAgainNanos >= 0) {
             if (core.role() == Role.CANDIDATE && nowNanos - campaignAgainNanos < CANDIDATE_NANOS) {
-                return; // the votes are on their way, and each is on a disk first
+                return; // Votes may still arrive, because each voter must sync its vote first.
             }
             if (core.leader() == null) {
                 campaign(nowNanos);
@@ -118,8 +133,8 @@ final class LeaderPreference {
 
     private void handBack() {
         if (core.role() != Role.LEADER || selfNode.equals(preferredNode)) {
-            // Whoever leads does it; if that changes meanwhile the new leader starts counting when it hears of the
-            // node.
+            // Only the current leader transfers the leadership back. If the leader changes, the new leader starts its
+            // own delay when it learns that the node is reachable.
             handBackAtNanos = NEVER;
             return;
         }

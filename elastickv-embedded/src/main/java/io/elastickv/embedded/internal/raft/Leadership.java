@@ -6,10 +6,16 @@ import io.elastickv.embedded.internal.raft.core.Role;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Lets the node influence who leads a group: campaigns, transfers and the preferred leader. On the group's loop. */
+/**
+ * Lets the node influence which replica leads a group, through campaigns, leadership transfers and the preferred
+ * leader. The methods must be called on the group's event loop.
+ */
 public final class Leadership {
 
-    /** What a replica gets, and applies, within milliseconds. */
+    /**
+     * The lag, in entries, below which a replica can take over. A replica receives and applies this many entries within
+     * milliseconds.
+     */
     private static final long TRANSFER_LAG_ENTRIES = 2_000;
 
     private final ReplicaGroup group;
@@ -23,12 +29,13 @@ public final class Leadership {
     }
 
     /**
-     * Hands the leadership to the replica on {@code node}, if that could take it at once: while it is handed over
-     * nothing is proposed, so one that lags, or was just lost with its directory, would hold everybody up; and one that
-     * has not applied its log serves nobody before it has.
+     * Transfers the leadership to the replica on {@code node}, provided that the replica can take over immediately.
+     * Proposals are blocked during a transfer, so a target that lags or has just lost its data directory would stall
+     * all writes. A new leader also cannot serve requests until it has applied its log.
      *
-     * @param appliedIndex up to where that replica has applied, by what it has said; negative if it has no state
-     * @return whether it is being handed over
+     * @param appliedIndex the applied index that the target replica has reported, or a negative value if it has no
+     *     state
+     * @return whether the transfer was started
      */
     public boolean transferTo(String node, long appliedIndex) {
         if (!group.serves() || appliedIndex < 0 || core.lastIndex() - appliedIndex >= TRANSFER_LAG_ENTRIES) {
@@ -49,9 +56,10 @@ public final class Leadership {
     }
 
     /**
-     * Hands the leadership to whichever reachable voter is furthest; nothing happens unless this replica leads.
+     * Transfers the leadership to the reachable voter with the highest match index. This method has no effect unless
+     * this replica is the leader.
      *
-     * @param mayLead tells of a node whether it may get it
+     * @param mayLead tests whether a node may receive the leadership
      */
     public void handOver(Predicate<String> mayLead) {
         if (!group.serves() || core.role() != Role.LEADER || core.transferTarget() != null) {
@@ -72,19 +80,20 @@ public final class Leadership {
         }
     }
 
-    /** The node is being closed: no leadership is handed back to it, though it can still be reached. */
+    /** Cancels a pending leadership transfer to {@code node}, which is shutting down although it is still reachable. */
     public void leaves(String node) {
         preference.nodeReachable(node, false, group.loop().nowNanos());
     }
 
-    /** From now on {@code node} is the one that shall lead the group if it can; null if that is all the same. */
+    /** Sets the node that should lead the group if possible. A null value means that there is no preference. */
     public void prefer(@Nullable String node) {
         preference.prefer(node);
     }
 
     /**
-     * Starts an election now, and again every now and then until there is a leader, as the preferred leader of a group
-     * that was just formed: the others may not have opened theirs yet. Pre-votes make it harmless.
+     * Campaigns immediately, and retries until the group has a leader. The preferred leader of a newly formed group
+     * calls this method. The retries are needed because the other replicas may not have started yet, and the pre-vote
+     * prevents them from disrupting the group.
      */
     public void campaign() {
         if (group.serves()) {
@@ -93,9 +102,9 @@ public final class Leadership {
     }
 
     /**
-     * Leads the first term of a group that was just split off, at once; campaigns, as {@link #campaignAtBirth()}, if it
-     * was not given to this replica. Only in the process that put the split into the parent's log, as the parent's
-     * leader.
+     * Immediately becomes the leader for the first term of a group that a split has just created. If that term was not
+     * assigned to this replica, campaigns like {@link #campaignAtBirth()}. This method may be called only in the
+     * process that, as the parent shard's leader, appended the split entry.
      */
     public void leadAtBirth() {
         if (!group.serves()) {
@@ -109,7 +118,7 @@ public final class Leadership {
         campaignWhenDue();
     }
 
-    /** Tells whoever leads the first term of a group that was just split off that this replica is there. */
+    /** Notifies the first leader of a group that a split has just created that this replica exists. */
     public void greetAtBirth() {
         if (group.serves()) {
             group.guarded(core::greetAtBirth);
@@ -117,8 +126,9 @@ public final class Leadership {
     }
 
     /**
-     * As {@link #campaign()}, but soon again at first, as the leader-to-be of a group that was just split off: callers
-     * wait for it, and the other replicas come into being at about the same time.
+     * Campaigns like {@link #campaign()}, but with shorter retry delays. The intended leader of a group that a split
+     * has just created calls this method, because requests are waiting and the other replicas are created at about the
+     * same time.
      */
     public void campaignAtBirth() {
         if (group.serves()) {
@@ -144,8 +154,8 @@ public final class Leadership {
     }
 
     /**
-     * Starts an election in a moment unless there is a leader by then, as the preferred leader after a restart: if all
-     * nodes were restarted nobody has to wait for an election timeout.
+     * Campaigns after a short delay unless a leader is known by then. The preferred leader calls this method after a
+     * restart, so that a restarted cluster need not wait for an election timeout.
      */
     public void campaignSoon() {
         if (group.serves()) {

@@ -7,10 +7,13 @@ import io.elastickv.embedded.internal.raft.core.Role;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Releases the part of a group's log that checkpoints cover. On the group's loop. */
+/** Releases the part of a group's log that checkpoints cover. This class is used only on the group's event loop. */
 final class LogCompaction {
 
-    /** Whoever was not heard of for so long is not following: longer than any heartbeat interval. */
+    /**
+     * A follower that has been silent for this long does not delay compaction. The value exceeds any heartbeat
+     * interval.
+     */
     private static final long FOLLOWING_NANOS = 2_000_000_000L;
 
     private final ReplicaGroup group;
@@ -27,10 +30,11 @@ final class LogCompaction {
     }
 
     /**
-     * Lets the log go as far as the copies of the state allow.
+     * Compacts the log as far as the checkpoints allow. Normally the log is compacted up to the oldest of several
+     * checkpoints, and only if no active follower would need a snapshot as a result.
      *
-     * @param pressing whether the log must not grow any more: then as far as the newest copy if it has everything, and
-     *     no matter how far the other replicas are; otherwise one that is following need not be sent a whole state
+     * @param pressing whether the log must stop growing. If true, the followers' progress is ignored, and the log is
+     *     compacted up to the newest checkpoint if that checkpoint covers the whole log.
      */
     void compact(boolean pressing) {
         List<Snapshot> kept = checkpoints.kept();
@@ -49,7 +53,10 @@ final class LogCompaction {
         group.guarded(() -> core.compact(index));
     }
 
-    /** Up to where no other replica that is following needs the log. */
+    /**
+     * Returns the index up to which the log can be compacted without affecting an active follower or a snapshot
+     * transfer.
+     */
     private long floor(boolean pressing) {
         long floor = Long.MAX_VALUE;
         if (core.role() == Role.LEADER) {
@@ -68,7 +75,10 @@ final class LogCompaction {
         return Math.min(floor, snapshots.leasedIndex());
     }
 
-    /** Where the log begins from now on, if that has changed since the last call: to be written down. */
+    /**
+     * Returns the checkpoint up to which the log was compacted since the last call, or null. The caller must record the
+     * new base in the write-ahead log.
+     */
     @Nullable
     Snapshot takeNewBase() {
         Snapshot base = newBase;

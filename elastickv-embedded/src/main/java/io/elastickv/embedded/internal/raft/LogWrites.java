@@ -12,19 +12,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks a group's log writes, and holds back acknowledgements and the leader's own match index until they are durable.
- * On the group's loop.
+ * Tracks a group's log writes, and holds back acknowledgements and the leader's own match index until the writes are
+ * durable. This class is used only on the group's event loop.
  */
 final class LogWrites {
 
-    /** What becomes true for a group when a batch of log writes is durable. */
+    /** The hard state, last entry and held messages that depend on one write of a group becoming durable. */
     static final class DurabilityMark {
         private @Nullable HardState hardState;
         private long lastIndex;
         private long lastTerm;
         private final ArrayList<Outbound> held = new ArrayList<>(2);
 
-        /** Tells the core what is durable. */
+        /** Reports the durable hard state and entries to the core. */
         void tell(RaftCore core) {
             if (hardState != null) {
                 core.hardStateDurable(hardState);
@@ -34,7 +34,7 @@ final class LogWrites {
             }
         }
 
-        /** The messages that waited for it. */
+        /** Returns the messages that were held back until this write became durable. */
         List<Outbound> held() {
             return held;
         }
@@ -49,7 +49,7 @@ final class LogWrites {
         this.loggedCommitIndex = loggedCommitIndex;
     }
 
-    /** Adds the core's state and entries, if there are new ones. */
+    /** Adds the new hard state and entries from {@code effects}, if any, to the batch. */
     void add(Effects effects, long commitIndex, EventLoop.LoopBatch batch) {
         DurabilityMark mark = null;
         HardState persist = effects.persist();
@@ -72,7 +72,8 @@ final class LogWrites {
         }
         if (mark != null) {
             if (commitIndex > loggedCommitIndex) {
-                // A hint only, so it rides along with what is written anyway: it lets a restart replay at once.
+                // The commit index is only a hint that lets a restart replay entries immediately, so it is written only
+                // together with other records.
                 loggedCommitIndex = commitIndex;
                 batch.logBatch().addCommit(group.groupId(), commitIndex);
             }
@@ -80,19 +81,21 @@ final class LogWrites {
         }
     }
 
-    /** Entries up to {@code base} are not needed any more. */
+    /** Adds a record which states that the entries up to {@code base} have been compacted. */
     void addBase(Snapshot base, EventLoop.LoopBatch batch) {
         batch.logBatch().addBase(group.groupId(), base.index(), base.term());
         added(new DurabilityMark(), batch);
     }
 
-    /** The log begins anew after {@code snapshot}, all of which is committed. */
+    /**
+     * Adds a record which states that the log continues after an installed snapshot, whose entries are all committed.
+     */
     void addInstalled(Snapshot snapshot, EventLoop.LoopBatch batch) {
         addBase(snapshot, batch);
         loggedCommitIndex = Math.max(loggedCommitIndex, snapshot.index());
     }
 
-    /** The group has again what it may have lost with its memory. */
+    /** Adds a record which states that the replica has recovered from its log loss. */
     void addMemoryRecovered(EventLoop.LoopBatch batch) {
         batch.logBatch().addMemoryRecovered(group.groupId());
         added(new DurabilityMark(), batch);
@@ -103,18 +106,21 @@ final class LogWrites {
         batch.onDurable(group, mark);
     }
 
-    /** Keeps a message until all that was added is durable; false if it is. */
+    /**
+     * Holds a message back until all writes added so far are durable. Returns false, without holding the message, if
+     * they are already durable.
+     */
     boolean hold(Outbound outbound) {
         DurabilityMark last = marks.peekLast();
         return last != null && last.held.add(outbound);
     }
 
-    /** Whether {@code mark} is the next one to become durable, which it now is. */
+    /** Removes the oldest pending write, and returns whether that write is {@code mark}, as expected. */
     boolean complete(DurabilityMark mark) {
         return marks.poll() == mark;
     }
 
-    /** Forgets what waits. */
+    /** Discards all pending writes and their held messages. */
     void clear() {
         marks.clear();
     }

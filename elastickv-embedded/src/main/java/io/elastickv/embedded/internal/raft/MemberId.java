@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.raft;
 
 /**
- * The identity of a replica as a member of its group: the name of its node and a key that no other replica of the group
- * has or had, as {@code node@key}. A replica that was wiped, or removed and made anew on the same node, is another
- * member: its votes and acknowledgements of before are not its own. In a group whose members never change the key may
- * be left out.
+ * Builds and parses the IDs that identify replicas within a group. An ID has the form {@code node@key}, where no other
+ * current or former replica of the group has the same key. A replica that was wiped, or was removed and re-created on
+ * the same node, is therefore a different member and does not inherit the earlier replica's votes and acknowledgements.
+ * The key may be omitted in a group whose members never change.
  */
 public final class MemberId {
 
@@ -12,18 +12,18 @@ public final class MemberId {
 
     private MemberId() {}
 
-    /** The member with {@code key} on {@code node}; the name of a node has no {@code @}. */
+    /** Returns the ID of the member with {@code key} on {@code node}. A node name never contains {@code @}. */
     public static String of(String node, String key) {
         return node + SEPARATOR + key;
     }
 
-    /** The node of {@code member}. */
+    /** Returns the node name in a member ID. */
     public static String node(String member) {
         int at = member.indexOf(SEPARATOR);
         return at < 0 ? member : member.substring(0, at);
     }
 
-    /** The key of {@code member}; empty if it has none. */
+    /** Returns the key in a member ID, or an empty string if the ID has no key. */
     public static String key(String member) {
         int at = member.indexOf(SEPARATOR);
         return at < 0 ? "" : member.substring(at + 1);

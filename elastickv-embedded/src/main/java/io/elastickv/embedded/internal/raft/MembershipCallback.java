@@ -1,14 +1,17 @@
 package io.elastickv.embedded.internal.raft;
 
-/** Told the outcome of a change of a group's members, exactly once, on the group's loop. */
+/** Receives the outcome of a membership change. The callback is called exactly once, on the group's event loop. */
 public interface MembershipCallback {
 
-    /** The change is committed. */
+    /** Called when the change has been committed. */
     void committed();
 
-    /** The change is not in the log and never will be, for this reason: this replica may not lead, for one. */
+    /** Called if the change will never be committed, for example because this replica is not the leader. */
     void refused(String reason);
 
-    /** The change is in the log of this node, but whether it will be committed is up to the next leader. */
+    /**
+     * Called if the outcome is unknown. The change is in this node's log, but the next leader decides whether it is
+     * committed.
+     */
     void unknown();
 }

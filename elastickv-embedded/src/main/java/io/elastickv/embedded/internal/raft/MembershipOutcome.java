@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.raft;
 import io.elastickv.embedded.internal.raft.core.Proposal;
 import org.jspecify.annotations.Nullable;
 
-/** Tells whoever changed a group's members what became of the entry. */
+/** Adapts the outcome of a configuration entry's proposal to a {@link MembershipCallback}. */
 record MembershipOutcome(MembershipCallback callback) implements ProposalCallback {
 
     @Override
@@ -13,7 +13,7 @@ record MembershipOutcome(MembershipCallback callback) implements ProposalCallbac
 
     @Override
     public void notProposed(Refusal reason, @Nullable String leaderHint) {
-        callback.refused("the leadership was lost, and another entry is in its place");
+        callback.refused("the leadership was lost, and the new leader has overwritten the membership change");
     }
 
     @Override
@@ -21,13 +21,13 @@ record MembershipOutcome(MembershipCallback callback) implements ProposalCallbac
         callback.unknown();
     }
 
-    /** Why a change was not even proposed. */
+    /** Returns a description of why the core rejected a membership change. */
     static String refusal(Proposal outcome) {
         if (outcome instanceof Proposal.Refused refused) {
             return refused.reason();
         }
         if (outcome instanceof Proposal.NotLeader notLeader) {
-            return "this replica does not lead, " + ReplicaGroup.nodeOf(notLeader.leaderHint()) + " may";
+            return "this replica does not lead; the presumed leader is " + ReplicaGroup.nodeOf(notLeader.leaderHint());
         }
         return "the leadership is being handed over";
     }

@@ -12,8 +12,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of a group on their way: those of one iteration ask for a read point together, wait for it, and then for
- * the state machine to reach it. On the group's loop.
+ * Tracks a group's linearizable reads in progress. The reads of one event-loop iteration share a request for a read
+ * index. They wait first for the read index and then until the state machine has applied that index. This class is used
+ * only on the group's event loop.
  */
 final class PendingReads {
 
@@ -36,7 +37,7 @@ final class PendingReads {
         waitingToAsk.add(callback);
     }
 
-    /** Asks the core for a read point for all that came. */
+    /** Requests one read index from the core for all reads that were added since the last call. */
     void submit(RaftCore core, long nowNanos) {
         if (waitingToAsk.isEmpty()) {
             return;
@@ -63,7 +64,7 @@ final class PendingReads {
         }
     }
 
-    /** The state machine has reached {@code appliedIndex}. */
+    /** Completes the reads whose read index is at most {@code appliedIndex}. */
     void serve(long appliedIndex) {
         Waiting head;
         while ((head = waitingToApply.peek()) != null && head.index <= appliedIndex) {
@@ -74,18 +75,18 @@ final class PendingReads {
                 try {
                     callbacks.get(i).ready(head.wallMillis);
                 } catch (RuntimeException | Error e) {
-                    answers.notTaken(e);
+                    answers.callbackFailed(e);
                 }
             }
         }
     }
 
-    /** See {@link ReplicaGroup#freshAsOfNanos()}. */
+    /** Implements {@link ReplicaGroup#freshAsOfNanos()}. */
     long freshAsOfNanos() {
         return freshAsOfNanos;
     }
 
-    /** The replica serves no more. */
+    /** Fails all pending reads because the replica has stopped. */
     void failAll() {
         List<ReadCallback> reads = new ArrayList<>(waitingToAsk);
         asked.values().forEach(one -> reads.addAll(one.callbacks()));

@@ -2,28 +2,31 @@ package io.elastickv.embedded.internal.raft;
 
 import org.jspecify.annotations.Nullable;
 
-/** Told the outcome of a proposal, exactly once, on the group's loop. */
+/** Receives the outcome of a proposal. The callback is called exactly once, on the group's event loop. */
 public interface ProposalCallback {
 
-    /** The command was committed and applied, with this result. */
+    /** Called with the state machine's result when the command has been committed and applied. */
     void applied(Object result);
 
     /**
-     * The command was not put into the log and never will be.
+     * Called if the command will never be committed.
      *
-     * @param reason why
-     * @param leaderHint who may be the leader
+     * @param reason the reason for the rejection
+     * @param leaderHint the node of the presumed leader, or null if no leader is known
      */
     void notProposed(Refusal reason, @Nullable String leaderHint);
 
-    /** The command is in the log of this node but whether it will be committed is not known. */
+    /** Called if the command was appended to this node's log but may or may not be committed. */
     void unknown();
 
-    /** Why a proposal or a read was refused. */
+    /** The reason why a proposal or a read was rejected. */
     enum Refusal {
-        /** This replica does not lead. */
+        /** This replica is not the leader. */
         NOT_LEADER,
-        /** Too much is waiting to be committed, or the leadership is being handed over: try again soon. */
+        /**
+         * Too many entries are waiting to be committed, or a leadership transfer is in progress. The caller should
+         * retry shortly.
+         */
         OVERLOADED,
         /** The replica has failed or is closed. */
         FAILED

@@ -3,11 +3,12 @@ package io.elastickv.embedded.internal.raft;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a group's proposals back for a bounded time, so that its leader can be seen standing still together with those
- * of other groups. Proposals wait meanwhile, they do not fail; reads go on. On the group's loop.
+ * Holds back a group's proposals for a bounded time, so that the leaders of several groups can be observed while none
+ * of their logs changes. During a freeze, proposals wait instead of failing, and reads continue. This class is used
+ * only on the group's event loop.
  *
- * <p>A freeze ends with {@link #thaw}; by itself when its time is up, when the leadership is lost, and when the replica
- * ends. So whoever asked for it may die.
+ * <p>A freeze normally ends with {@link #thaw}. It also ends when its time limit expires, when the leadership is lost,
+ * or when the replica stops. A requester that crashes therefore cannot block the group.
  */
 final class ProposalFreeze {
 
@@ -16,29 +17,32 @@ final class ProposalFreeze {
     private long deadlineNanos;
     private boolean settled;
 
-    /** Whether proposals are to wait. */
+    /** Returns whether proposals must wait. Ends the freeze first if its time limit has expired. */
     boolean holds(long nowNanos) {
         if (callback != null && nowNanos - deadlineNanos >= 0) {
-            breakUp(settled ? "its time is up" : "the log did not come to rest in time");
+            breakUp(settled ? "the freeze has timed out" : "the pending log entries were not applied in time");
         }
         return callback != null;
     }
 
-    /** Begins; refused while another one lasts. */
-    void begin(boolean leads, long nowNanos, long maxNanos, FreezeCallback told) {
+    /** Starts a freeze, unless this replica is not the leader or another freeze is active. */
+    void begin(boolean leads, long nowNanos, long maxNanos, FreezeCallback listener) {
         if (!leads) {
-            told.broken("the replica does not lead");
+            listener.broken("the replica does not lead");
         } else if (holds(nowNanos)) {
-            told.broken("the group is frozen already");
+            listener.broken("the group is frozen already");
         } else {
-            callback = told;
+            callback = listener;
             token++;
             deadlineNanos = nowNanos + maxNanos;
             settled = false;
         }
     }
 
-    /** To be told after each round of applying how far the log and the state machine are. */
+    /**
+     * Notifies the callback once the state machine has applied the whole log. Must be called after each batch of
+     * applied entries.
+     */
     void settle(long nowNanos, long lastIndex, long appliedIndex, long term) {
         if (callback != null && !settled && appliedIndex == lastIndex && holds(nowNanos)) {
             settled = true;
@@ -47,9 +51,9 @@ final class ProposalFreeze {
     }
 
     /**
-     * Ends the freeze.
+     * Ends the freeze that has the given token.
      *
-     * @return whether it lasted until now
+     * @return whether the group was frozen without interruption until this call
      */
     boolean thaw(long whichToken, long nowNanos) {
         if (!holds(nowNanos) || whichToken != token) {
@@ -59,12 +63,12 @@ final class ProposalFreeze {
         return settled;
     }
 
-    /** It cannot go on. */
+    /** Aborts the active freeze, if any, and notifies its callback. */
     void breakUp(String reason) {
-        FreezeCallback told = callback;
+        FreezeCallback listener = callback;
         callback = null;
-        if (told != null) {
-            told.broken(reason);
+        if (listener != null) {
+            listener.broken(reason);
         }
     }
 }

@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proposals of a group on their way: those that wait to be put into the log, and those in the log that wait to be
- * applied. On the group's loop.
+ * Tracks a group's proposals in progress. A proposal waits first to be appended to the log and then to be applied. This
+ * class is used only on the group's event loop.
  */
 final class ProposalQueue {
 
@@ -34,14 +34,14 @@ final class ProposalQueue {
         waiting.add(new Proposed(payload, callback));
     }
 
-    /** Puts what waits into the log, or refuses it. */
+    /** Passes the queued proposals to the core, and fails the proposals that the core rejects. */
     void submit(RaftCore core) {
         if (waiting.isEmpty()) {
             return;
         }
         ArrayList<Proposed> batch = waiting;
         waiting = new ArrayList<>();
-        // In portions, because the core takes all of one proposal or nothing.
+        // The proposals are submitted in chunks, because the core accepts or rejects each chunk as a whole.
         int from = 0;
         while (from < batch.size()) {
             int to = from;
@@ -58,7 +58,8 @@ final class ProposalQueue {
             try {
                 outcome = core.propose(payloads);
             } catch (RuntimeException | Error e) {
-                // The replica fails and answers these too; nothing of them has left the core.
+                // The replica is about to fail, and it then rejects these proposals too. None of them has left the
+                // core.
                 waiting.addAll(0, batch.subList(from, batch.size()));
                 throw e;
             }
@@ -80,12 +81,12 @@ final class ProposalQueue {
         return member == null ? null : MemberId.node(member);
     }
 
-    /** The entry at {@code index} is in the log; told in the order of the indexes. */
+    /** Registers the callback for an appended entry. Calls must be made in ascending order of index. */
     void accepted(long index, long term, ProposalCallback callback) {
         pending.add(new Pending(index, term, callback));
     }
 
-    /** The entry was applied: answers whoever proposed it, or something else at its index. */
+    /** Completes the proposal at the applied entry's index. The proposal fails if a different entry has replaced it. */
     void applied(LogEntry entry, @Nullable Object result, @Nullable String leader) {
         Pending head;
         while ((head = pending.peek()) != null && head.index <= entry.index()) {
@@ -94,18 +95,18 @@ final class ProposalQueue {
                 if (head.index == entry.index() && head.term == entry.term() && result != null) {
                     head.callback.applied(result);
                 } else {
-                    // Another leader's entry stands in its place, so this one can never be committed.
+                    // Another leader's entry has replaced the proposed entry, so the proposal can never be committed.
                     head.callback.notProposed(Refusal.NOT_LEADER, leader);
                 }
             } catch (RuntimeException | Error e) {
-                answers.notTaken(e);
+                answers.callbackFailed(e);
             }
         }
     }
 
     /**
-     * The leadership is lost. What is committed will still be applied here and answered then; whether the rest will be
-     * is up to the next leader. Sessions make asking again safe.
+     * Reports an unknown outcome for all uncommitted proposals, because the next leader decides their fate. Client
+     * sessions make a retry safe. Committed proposals are completed normally when their entries are applied.
      */
     void leadershipLost(long commitIndex) {
         Pending last;
@@ -117,7 +118,10 @@ final class ProposalQueue {
         lost.forEach(one -> answers.tell(one.callback::unknown));
     }
 
-    /** The state of another replica took the place of applying entries up to {@code index} one by one. */
+    /**
+     * Reports an unknown outcome for the proposals up to {@code index}, because an installed snapshot has replaced
+     * their entries.
+     */
     void skipped(long index) {
         Pending head;
         while ((head = pending.peek()) != null && head.index <= index) {
@@ -126,7 +130,9 @@ final class ProposalQueue {
         }
     }
 
-    /** The replica serves no more. */
+    /**
+     * Ends all proposals because the replica has stopped. Proposals that are already in the log get an unknown outcome.
+     */
     void failAll() {
         ArrayList<Proposed> refused = waiting;
         waiting = new ArrayList<>();

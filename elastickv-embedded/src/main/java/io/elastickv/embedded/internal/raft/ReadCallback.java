@@ -2,16 +2,19 @@ package io.elastickv.embedded.internal.raft;
 
 import org.jspecify.annotations.Nullable;
 
-/** Told the outcome of a request for a linearizable read point, exactly once, on the group's loop. */
+/**
+ * Receives the outcome of a request for a linearizable read. The callback is called exactly once, on the group's event
+ * loop.
+ */
 public interface ReadCallback {
 
     /**
-     * The local state now contains everything acknowledged before the request.
+     * Called when the local state contains all writes that were acknowledged before the request.
      *
-     * @param leaderWallMillis the leader's wall clock when it confirmed the read
+     * @param leaderWallMillis the leader's wall-clock time when it chose the read index
      */
     void ready(long leaderWallMillis);
 
-    /** The read point could not be confirmed. */
+    /** Called if no read index could be obtained. */
     void failed(ProposalCallback.Refusal reason, @Nullable String leaderHint);
 }

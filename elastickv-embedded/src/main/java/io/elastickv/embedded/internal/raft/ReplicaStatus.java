@@ -7,21 +7,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What others may know of a replica.
+ * An immutable view of a replica's status for other threads.
  *
- * @param role its role
- * @param term its term
- * @param leader the node of the leader
- * @param lastIndex the end of its log
- * @param commitIndex what it knows to be committed
- * @param appliedIndex what its state contains
- * @param failed whether it has stopped for good
- * @param committedConfiguration the members, by their ids, as of the newest entry that is committed
- * @param firstIndex where its log begins
- * @param checkpoints the durable copies of its state, newest first
- * @param bytesSinceCheckpoint about how many bytes of log the state contains beyond the newest of them
- * @param stateLost whether what came before its log is missing: it serves nothing before it has got it from a leader
- * @param memoryLost whether it lost what it had not synced, and does not take part in elections until it has it again
+ * @param role the replica's role
+ * @param term the replica's term
+ * @param leader the name of the leader's node, or null if no leader is known
+ * @param lastIndex the index of the last entry in the log
+ * @param commitIndex the highest index that the replica knows to be committed
+ * @param appliedIndex the index of the last entry that the state machine has applied
+ * @param failed whether the replica has failed and stopped permanently
+ * @param committedConfiguration the newest committed configuration, which names members by their {@link MemberId}
+ * @param firstIndex the index of the first entry in the log
+ * @param checkpoints the retained checkpoints, newest first
+ * @param bytesSinceCheckpoint the approximate size of the log entries that were applied after the newest checkpoint
+ * @param stateLost whether the state that precedes the log is missing; the replica serves no requests until it has
+ *     installed a snapshot from the leader
+ * @param memoryLost whether the replica may have lost the unsynced tail of its log; it does not take part in elections
+ *     until it has recovered those entries
  */
 public record ReplicaStatus(
         Role role,

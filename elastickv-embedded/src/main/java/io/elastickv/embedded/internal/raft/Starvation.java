@@ -4,19 +4,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Whether an event loop is starved of processor time, as in a container with a small quota: it waits for a processor
- * much longer than it has one. A second thread then gets nothing more done, and waking it costs what there is least of.
- * For the loop's thread.
+ * Detects whether an event loop is starved of CPU time, as in a container with a small CPU quota. A starved event loop
+ * spends much more time waiting for a CPU than running. Handing work to a second thread then gains nothing, and the
+ * wake-up consumes scarce CPU time. Only the event loop's thread may use this class.
  */
 final class Starvation {
 
-    /** Over so long it is averaged how the loop fares: two periods of a usual quota. */
+    /** The length of a measurement window, which is two periods of a typical CPU quota. */
     private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** A loop is starved that has waited for a processor so many times as long as it has had one. */
+    /** An event loop is starved if its time spent waiting for a CPU exceeds its CPU time by this factor. */
     private static final int RATIO = 2;
 
-    /** It counts as starved for so long then: a wait for a processor at the end of a system call cannot be seen. */
+    /**
+     * The time for which the event loop counts as starved after a detection. The result is kept because a wait for a
+     * CPU at the end of a system call cannot be observed.
+     */
     private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final LongSupplier processorNanos;
@@ -25,14 +28,22 @@ final class Starvation {
     private long restedAtStart;
     private long starvedUntilNanos;
 
-    /** {@code processorNanos} tells the processor time that the loop has had; negative if the JVM does not know. */
+    /**
+     * Creates the detector.
+     *
+     * @param processorNanos supplies the event loop's total CPU time, or a negative value if the JVM cannot measure it
+     */
     Starvation(long nowNanos, LongSupplier processorNanos) {
         this.processorNanos = processorNanos;
         windowStartNanos = nowNanos;
         starvedUntilNanos = nowNanos;
     }
 
-    /** {@code restedNanos} is for how long the loop has waited so far for anything other than a processor. */
+    /**
+     * Returns whether the event loop is starved.
+     *
+     * @param restedNanos the total time that the event loop has waited for anything other than a CPU
+     */
     boolean isStarved(long nowNanos, long restedNanos) {
         long window = nowNanos - windowStartNanos;
         if (window >= WINDOW_NANOS) {

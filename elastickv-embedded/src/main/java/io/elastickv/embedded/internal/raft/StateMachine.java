@@ -1,21 +1,24 @@
 package io.elastickv.embedded.internal.raft;
 
-/** What a replica group applies committed commands to. */
+/** The state machine to which a replica applies committed commands. */
 public interface StateMachine {
 
     /**
-     * Applies a committed command. Called on the group's loop, in log order, once per index; must not block and must be
-     * deterministic. An exception is fatal for the replica.
+     * Applies a committed command. This method is called on the group's event loop, in log order, and once per index.
+     * It must be deterministic and must not block. An exception stops the replica permanently.
      *
      * @param index the entry's log index
-     * @param payload the command; must not be changed
-     * @return the result, handed to the proposer if it is on this node
+     * @param payload the command, which must not be modified
+     * @return the result, which is passed to the proposer if the proposer is on this node
      */
     Object apply(long index, byte[] payload);
 
-    /** The entry at {@code index} holds no command. Called like {@link #apply}, in the same order. */
+    /** Called instead of {@link #apply}, and in the same order, for an entry that contains no command. */
     default void skip(long index) {}
 
-    /** The largest time, in milliseconds since 1970, that a command has carried; on the group's loop. */
+    /**
+     * Returns the largest timestamp of any applied command, in milliseconds since the epoch. Called on the group's
+     * event loop.
+     */
     long logTimeMillis();
 }

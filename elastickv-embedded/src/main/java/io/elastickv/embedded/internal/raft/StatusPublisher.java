@@ -7,8 +7,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes a replica's status to other threads, and changes of leader and members to the listener. On the group's
- * loop, but for {@link #status()}.
+ * Publishes a replica's status to other threads, and reports leader and membership changes to the listener. Except for
+ * {@link #status()}, the methods must be called on the group's event loop.
  */
 final class StatusPublisher {
 
@@ -33,17 +33,17 @@ final class StatusPublisher {
         this.status = statusNow();
     }
 
-    /** What was published last. Thread-safe. */
+    /** Returns the last published status. May be called from any thread. */
     ReplicaStatus status() {
         return status;
     }
 
-    /** The term whose leader was published last. */
+    /** Returns the term that was last reported to the listener. */
     long term() {
         return term;
     }
 
-    /** Tells who leads if that is news. */
+    /** Notifies the listener if the leader or the term has changed. */
     void publishLeader() {
         if (core.term() != term || !Objects.equals(core.leader(), leader)) {
             term = core.term();
@@ -53,7 +53,7 @@ final class StatusPublisher {
         }
     }
 
-    /** Tells everything else that is news. */
+    /** Notifies the listener if the committed configuration has changed, and publishes the status if it has changed. */
     void publish() {
         Configuration committed = committedNow();
         if (!committed.equals(committedConfiguration)) {
@@ -99,7 +99,7 @@ final class StatusPublisher {
                 core.memoryLost());
     }
 
-    /** The replica has stopped for good. */
+    /** Publishes that the replica has failed and stopped permanently. */
     void publishFailure() {
         ReplicaStatus last = status;
         status = new ReplicaStatus(

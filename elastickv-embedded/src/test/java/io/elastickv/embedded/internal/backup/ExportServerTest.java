@@ -276,7 +276,7 @@ class ExportServerTest {
         write();
         assertThat(captures.get(0).closed).isTrue();
         assertThat(ask(BackupProtocol.METHOD_RELEASE, 0).reason()).contains("did not stand still");
-        assertThat(fetchRefused()).contains("its time is up");
+        assertThat(fetchRefused()).contains("the freeze has timed out");
 
         server.expire(System.nanoTime() + 31_000_000_000L);
         assertThat(server.underWay()).isZero();

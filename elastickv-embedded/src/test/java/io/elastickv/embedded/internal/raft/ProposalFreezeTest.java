@@ -102,7 +102,7 @@ class ProposalFreezeTest {
             replica.manual.run(() -> replica.propose("a"));
             replica.manual.advance(Duration.ofMillis(520));
             replica.manual.runUntil(() -> !replica.outcomes.told().isEmpty());
-            assertThat(told).containsExactly("f frozen at 1 in 1", "f broken: its time is up");
+            assertThat(told).containsExactly("f frozen at 1 in 1", "f broken: the freeze has timed out");
             assertThat(thaw(replica, token)).isFalse();
         }
     }
@@ -114,7 +114,7 @@ class ProposalFreezeTest {
             replica.manual.run(() -> replica.propose("a"));
             freeze(replica, "f");
             replica.manual.advance(Duration.ofMillis(520));
-            assertThat(told).containsExactly("f broken: the log did not come to rest in time");
+            assertThat(told).containsExactly("f broken: the pending log entries were not applied in time");
         }
     }
 
@@ -128,7 +128,8 @@ class ProposalFreezeTest {
             freeze(replica, "g");
             assertThat(thaw(replica, first)).isFalse();
             assertThat(thaw(replica, token)).isTrue();
-            assertThat(told).containsExactly("f frozen at 1 in 1", "f broken: its time is up", "g frozen at 1 in 1");
+            assertThat(told)
+                    .containsExactly("f frozen at 1 in 1", "f broken: the freeze has timed out", "g frozen at 1 in 1");
         }
     }
 
