@@ -90,6 +90,50 @@ class LostMajorityIT {
         }
     }
 
+    @Test
+    void aClientThatIsCutOffFromHealthyNodesCannotExpelThem() {
+        try (LocalCluster cluster = start()) {
+            put(cluster, 0, "before");
+            ElastickvNode client = cluster.startClient("n9");
+            client.awaitReady(PATIENCE);
+            cutOff(cluster, client, 1, 2);
+            Set<String> named = Set.of("n1", "n2");
+            assertThatThrownBy(() -> client.cluster().lostMajorities(named, PATIENCE))
+                    .isInstanceOf(InvalidRequestException.class)
+                    .hasMessageContaining("lost node n1: it is connected to [n0]");
+            assertThatThrownBy(() -> client.admin().goOnWithout(named, PATIENCE))
+                    .isInstanceOf(InvalidRequestException.class)
+                    .hasMessageContaining("lost node n1: it is connected to [n0]");
+
+            cutOff(cluster, client, 0, 1, 2);
+            assertThatThrownBy(() -> client.admin().goOnWithout(named, Duration.ofSeconds(1)))
+                    .isInstanceOf(UnavailableException.class)
+                    .hasMessageContaining("nodes [n0] do not answer");
+            assertThatThrownBy(() -> client.admin().goOnWithout(Set.of("n0", "n1", "n2"), Duration.ofSeconds(1)))
+                    .isInstanceOf(InvalidRequestException.class)
+                    .hasMessageContaining("all members are named as lost");
+
+            cluster.heal();
+            client.store().withTimeout(PATIENCE).put(Bytes.utf8("healed"), Bytes.utf8("yes"));
+            for (int i = 0; i < cluster.size(); i++) {
+                assertThat(found(cluster, i, "before")).isEqualTo(20);
+            }
+        }
+    }
+
+    /** Cuts the client named n9 off from some members, and waits until the client has noticed. */
+    private static void cutOff(LocalCluster cluster, ElastickvNode client, int... members) {
+        for (int member : members) {
+            cluster.cutOneWay(9, member);
+            cluster.cutOneWay(member, 9);
+        }
+        await().atMost(PATIENCE)
+                .until(() -> client.cluster().nodes().stream()
+                                .filter(node -> node.state() == NodeInfo.State.DOWN)
+                                .count()
+                        == members.length);
+    }
+
     /** Shard 0 is on n0 to n2, shard 1 on n1 to n3, shard 2 on n2 to n4, the catalog on all. */
     @Test
     void eachShardGoesOnFromWhatIsLeftOfIt() {

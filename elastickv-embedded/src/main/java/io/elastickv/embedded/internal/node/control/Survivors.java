@@ -28,6 +28,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * left     answer: count u16 | each: group i32, last term i64, last index i64, time of the log i64, usable u8,
  *                    forgetful u8, committed configuration: length i32, bytes
+ *                    | the node's {@link Reach}, which nodes of cluster version 2 omit
  * go on    group i32 | version i64 of the newest members that are known       answer: as to a change of replicas
  * </pre>
  */
@@ -67,6 +68,13 @@ public final class Survivors {
                     || (lastTerm == other.lastTerm && lastIndex > other.lastIndex);
         }
     }
+
+    /**
+     * A node's answer to {@link #METHOD_LEFT}.
+     *
+     * @param reach null if the node runs a release that does not report its connections
+     */
+    public record Report(List<Replica> replicas, @Nullable Reach reach) {}
 
     /** A request to go on alone. */
     public record GoOn(int group, long version) {
@@ -116,7 +124,9 @@ public final class Survivors {
         return left;
     }
 
-    public static byte[] encode(List<Replica> left) {
+    public static byte[] encode(Report report) {
+        List<Replica> left = report.replicas;
+        Reach reach = report.reach;
         return ByteWriter.encode(out -> {
             out.putShort(left.size());
             for (Replica replica : left) {
@@ -130,13 +140,19 @@ public final class Survivors {
                 out.putInt(committed.length);
                 out.putRaw(committed);
             }
+            if (reach != null) {
+                reach.write(out);
+            }
         });
     }
 
     /** Reads what {@link #encode} gave; an IllegalArgumentException says that it is something else. */
-    public static List<Replica> decode(byte[] bytes) {
+    public static Report decode(byte[] bytes) {
         return ByteReader.decodeNext(
-                "replicas of a node", ByteBuffer.wrap(bytes), in -> in.getList(in.getShort(), () -> readReplica(in)));
+                "replicas of a node",
+                ByteBuffer.wrap(bytes),
+                in -> new Report(
+                        in.getList(in.getShort(), () -> readReplica(in)), in.hasRemaining() ? Reach.read(in) : null));
     }
 
     private static Replica readReplica(ByteReader in) {

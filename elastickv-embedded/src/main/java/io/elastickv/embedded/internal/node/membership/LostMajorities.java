@@ -12,6 +12,8 @@ import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.node.control.Survivors;
 import io.elastickv.embedded.internal.node.control.Survivors.GoOn;
 import io.elastickv.embedded.internal.node.control.Survivors.Replica;
+import io.elastickv.embedded.internal.node.control.Survivors.Report;
+import io.elastickv.embedded.internal.node.membership.LossWitnesses.Objection;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
@@ -27,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +45,9 @@ public final class LostMajorities {
 
     private static final Logger LOG = LoggerFactory.getLogger(LostMajorities.class);
     private static final long PAUSE_MILLIS = 100;
+
+    /** How much later than this node a survivor may notice that a member has died. */
+    private static final long DETECTION_LAG_NANOS = 3_000_000_000L;
 
     /** A group without a majority: its newest members, and the most complete replica that is left. */
     private record Group(
@@ -79,14 +85,12 @@ public final class LostMajorities {
 
     /** See {@link io.elastickv.api.ClusterView#lostMajorities}. */
     public List<LostMajority> find(Set<String> lostNodes, long deadlineNanos) {
-        check(lostNodes);
-        return ask(lostNodes, deadlineNanos).stream().map(Group::told).toList();
+        return confirmed(lostNodes, deadlineNanos).stream().map(Group::told).toList();
     }
 
     /** See {@link io.elastickv.api.ClusterAdmin#goOnWithout}. */
     public List<LostMajority> goOnWithout(Set<String> lostNodes, long deadlineNanos) {
-        check(lostNodes);
-        List<Group> groups = ask(lostNodes, deadlineNanos);
+        List<Group> groups = confirmed(lostNodes, deadlineNanos);
         List<LostMajority> told = groups.stream().map(Group::told).toList();
         if (groups.isEmpty()) {
             return told;
@@ -108,7 +112,36 @@ public final class LostMajorities {
             if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
                 throw new UnavailableException(problem + "; it goes on, call again to wait for it");
             }
-            groups = ask(lostNodes, deadlineNanos);
+            groups = lost(lostNodes, ask(lostNodes, deadlineNanos));
+        }
+    }
+
+    /** Returns the groups without a majority once the survivors confirm the loss. Changes nothing. */
+    private List<Group> confirmed(Set<String> lostNodes, long deadlineNanos) {
+        long refuseAtNanos = System.nanoTime() + DETECTION_LAG_NANOS;
+        while (true) {
+            check(lostNodes);
+            Map<String, Report> reports = ask(lostNodes, deadlineNanos);
+            List<Group> groups = lost(lostNodes, reports);
+            Set<String> suspects = new TreeSet<>(lostNodes);
+            Set<Integer> ids = new TreeSet<>();
+            for (Group group : groups) {
+                ids.add(group.id);
+                // A member that joined without this node's knowledge counts as lost, although nobody has named it.
+                group.lost.stream()
+                        .filter(node -> membership.identities().nodeIdOf(node) == null)
+                        .forEach(suspects::add);
+            }
+            Objection objection = new LossWitnesses(reports, peers::liveStatus).objection(suspects, ids);
+            if (objection == null) {
+                return groups;
+            }
+            long nextNanos = System.nanoTime() + 2 * TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS);
+            if (nextNanos - deadlineNanos >= 0
+                    || (objection.refutes() && nextNanos - refuseAtNanos >= 0)
+                    || !Waiting.pause(PAUSE_MILLIS)) {
+                throw objection.refutes() ? invalid(objection.text()) : new UnavailableException(objection.text());
+            }
         }
     }
 
@@ -142,16 +175,16 @@ public final class LostMajorities {
         return answer == null ? "node " + survivor + " does not answer" : answer.text();
     }
 
-    /** The groups without a majority. */
-    private List<Group> ask(Set<String> lostNodes, long deadlineNanos) {
+    /** Returns the reports of all members that are not named as lost. */
+    private Map<String, Report> ask(Set<String> lostNodes, long deadlineNanos) {
         ClusterLayout layout = Objects.requireNonNull(membership.layout());
-        Map<String, List<Replica>> left = new TreeMap<>();
+        Map<String, Report> left = new TreeMap<>();
         while (true) {
             Set<String> unheard = new TreeSet<>();
             for (Member member : layout.members()) {
                 String node = member.name();
                 if (!lostNodes.contains(node) && !left.containsKey(node)) {
-                    List<Replica> answer = left(node, deadlineNanos);
+                    Report answer = left(node, deadlineNanos);
                     if (answer == null) {
                         unheard.add(node);
                     } else {
@@ -160,7 +193,7 @@ public final class LostMajorities {
                 }
             }
             if (unheard.isEmpty()) {
-                return lost(lostNodes, left);
+                return left;
             }
             if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
                 throw new UnavailableException("nodes " + unheard
@@ -171,15 +204,17 @@ public final class LostMajorities {
         }
     }
 
-    private @Nullable List<Replica> left(String node, long deadlineNanos) {
+    private @Nullable Report left(String node, long deadlineNanos) {
         if (node.equals(self)) {
-            return membership.survivors().left();
+            return membership.survivorReport();
         }
         byte[] answer = control.ask(node, Survivors.METHOD_LEFT, new byte[0], deadlineNanos);
         return answer == null ? null : Survivors.decode(answer);
     }
 
-    private List<Group> lost(Set<String> lostNodes, Map<String, List<Replica>> left) {
+    private List<Group> lost(Set<String> lostNodes, Map<String, Report> reports) {
+        Map<String, List<Replica>> left = new TreeMap<>();
+        reports.forEach((node, report) -> left.put(node, report.replicas()));
         Map<Integer, Configuration> newest = new TreeMap<>(membership.members().all());
         left.values()
                 .forEach(all -> all.forEach(replica -> newest.merge(

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.control.GoneShards;
 import io.elastickv.embedded.internal.node.control.MemoryReservations;
 import io.elastickv.embedded.internal.node.control.OwnershipProtocol;
+import io.elastickv.embedded.internal.node.control.Reach;
 import io.elastickv.embedded.internal.node.control.ReplicaChanges;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol.Made;
@@ -48,6 +49,9 @@ public final class Membership implements Greeting.Members {
     /** Longer than it takes to hear of a member that is up, also after a start. */
     private static final long GONE_MILLIS = 5_000;
 
+    /** Longer than a node that has just started takes to connect to the members that are up. */
+    private static final long SETTLE_NANOS = 1_500_000_000L;
+
     private final String self;
     private final @Nullable NodeDirectory directory;
     private final @Nullable LocalReplicas replicas;
@@ -62,6 +66,7 @@ public final class Membership implements Greeting.Members {
     private final NodeThreads threads;
     private final BooleanSupplier open;
     private final Runnable tellOthers;
+    private volatile @Nullable Long openSinceNanos;
 
     /**
      * @param open whether the node takes part
@@ -112,7 +117,7 @@ public final class Membership implements Greeting.Members {
         rpc.register(
                 Survivors.METHOD_LEFT,
                 (from, payload, responder) ->
-                        threads.control(() -> responder.reply(Survivors.encode(survivors.left()))));
+                        threads.control(() -> responder.reply(Survivors.encode(survivorReport()))));
         rpc.register(Survivors.METHOD_GO_ON, (from, payload, responder) -> {
             Survivors.GoOn request = Survivors.GoOn.decode(payload);
             threads.control(() -> responder.reply(ReplicaProtocol.encode(survivors.goOn(request))));
@@ -142,6 +147,13 @@ public final class Membership implements Greeting.Members {
 
     Survivors survivors() {
         return survivors;
+    }
+
+    /** Returns this node's replicas and connections, for an operator who believes that a majority is lost. */
+    Survivors.Report survivorReport() {
+        Long since = openSinceNanos;
+        boolean settled = since != null && System.nanoTime() - since >= SETTLE_NANOS;
+        return new Survivors.Report(survivors.left(), Reach.of(settled, peers, identities));
     }
 
     public ReplicaChanges changes() {
@@ -279,6 +291,9 @@ public final class Membership implements Greeting.Members {
         if (!open.getAsBoolean()
                 || (directory != null && directoryNow != null && !directoryNow.equals(directory.nodeId()))) {
             return; // what is in a directory that was given up may still be wanted
+        }
+        if (openSinceNanos == null) {
+            openSinceNanos = System.nanoTime();
         }
         if (replicas != null) {
             replicas.removeFormerMembers();

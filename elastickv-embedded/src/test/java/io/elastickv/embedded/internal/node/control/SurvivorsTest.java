@@ -28,7 +28,7 @@ class SurvivorsTest {
 
     @Test
     void whatIsWrittenIsReadAndWhatIsCutShortIsRefused() {
-        List<Replica> left = List.of(replica(1, 2), replica(3, 4));
+        Survivors.Report left = new Survivors.Report(List.of(replica(1, 2), replica(3, 4)), null);
         byte[] bytes = Survivors.encode(left);
         assertThat(Survivors.decode(bytes)).isEqualTo(left);
         for (int length = 0; length < bytes.length; length++) {
@@ -37,6 +37,14 @@ class SurvivorsTest {
         }
         assertThat(Survivors.GoOn.decode(java.nio.ByteBuffer.wrap(new Survivors.GoOn(5, 7).encode())))
                 .isEqualTo(new Survivors.GoOn(5, 7));
+    }
+
+    @Test
+    void theReachFollowsTheBytesThatEarlierReleasesRead() {
+        List<Replica> replicas = List.of(replica(1, 2));
+        Survivors.Report report = new Survivors.Report(replicas, new Reach(true, List.of("a"), List.of("b")));
+        assertThat(Survivors.encode(report)).startsWith(Survivors.encode(new Survivors.Report(replicas, null)));
+        assertThat(Survivors.decode(Survivors.encode(report))).isEqualTo(report);
     }
 
     @Test

@@ -1,0 +1,140 @@
+package io.elastickv.embedded.internal.node.membership;
+
+import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.base.NodeStatus;
+import io.elastickv.embedded.internal.node.control.Reach;
+import io.elastickv.embedded.internal.node.control.Survivors;
+import io.elastickv.embedded.internal.node.control.Survivors.Report;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks an operator's claim that nodes are lost against what the surviving members see. The caller's own view is not
+ * enough, because the caller may be the node that is cut off.
+ *
+ * <p>A survivor of cluster version 2 does not report its connections. For such a survivor the check uses what its
+ * status reveals: a survivor that knows a leader of a group contradicts the claim that the group has no majority.
+ */
+final class LossWitnesses {
+
+    /**
+     * A reason not to accept the claim.
+     *
+     * @param refutes true if a survivor contradicts the claim, false if the survivors cannot confirm it yet
+     */
+    record Objection(boolean refutes, String text) {}
+
+    private final Map<String, Report> survivors;
+    private final Function<String, @Nullable NodeStatus> statuses;
+
+    /**
+     * Creates a check of one round of answers.
+     *
+     * @param survivors the answers of all members that are not named as lost
+     * @param statuses returns the latest status of a survivor, or null if there is none
+     */
+    LossWitnesses(Map<String, Report> survivors, Function<String, @Nullable NodeStatus> statuses) {
+        this.survivors = survivors;
+        this.statuses = statuses;
+    }
+
+    /**
+     * Returns the strongest objection, or null if the survivors confirm the claim.
+     *
+     * @param lostNodes the nodes whose data the caller takes for lost
+     * @param groups the groups that have no majority without those nodes
+     */
+    @Nullable
+    Objection objection(Set<String> lostNodes, Set<Integer> groups) {
+        for (String lost : new TreeSet<>(lostNodes)) {
+            List<String> witnesses = survivorsWhose(reach -> reach.withData().contains(lost));
+            if (!witnesses.isEmpty()) {
+                return new Objection(
+                        true,
+                        "lost node " + lost + ": it is connected to " + witnesses + ", so it is not lost. Check the"
+                                + " network and the TLS settings between this node and " + lost);
+            }
+        }
+        if (groups.isEmpty()) {
+            return null;
+        }
+        if (survivors.isEmpty()) {
+            return new Objection(
+                    true,
+                    "all members are named as lost, so none can confirm the loss and no replica is left to continue"
+                            + " from. Start a member that has its data, or restore a backup into a new cluster");
+        }
+        Objection byStatus = objectionOfEarlierRelease(lostNodes, groups);
+        return byStatus != null ? byStatus : doubt(lostNodes);
+    }
+
+    private @Nullable Objection objectionOfEarlierRelease(Set<String> lostNodes, Set<Integer> groups) {
+        boolean confirmed = false;
+        for (Map.Entry<String, Report> survivor : survivors.entrySet()) {
+            if (survivor.getValue().reach() != null) {
+                confirmed = true;
+                continue;
+            }
+            NodeStatus status = statuses.apply(survivor.getKey());
+            if (status == null) {
+                return new Objection(false, "node " + survivor.getKey() + " has not sent its status yet. Try again");
+            }
+            for (Survivors.Replica replica : survivor.getValue().replicas()) {
+                // A status lists the groups that the node leads, and those of which it knows no leader.
+                NodeStatus.Shard listed = status.shards().get(replica.group());
+                if (groups.contains(replica.group()) && (listed == null || listed.leads())) {
+                    return new Objection(
+                            true,
+                            "lost nodes " + new TreeSet<>(lostNodes) + ": node " + survivor.getKey()
+                                    + " knows a leader of " + GroupName.of(replica.group())
+                                    + ", so at least one of them is not lost. Check the network and the TLS settings"
+                                    + " between this node and them");
+                }
+                confirmed |= groups.contains(replica.group());
+            }
+        }
+        return confirmed
+                ? null
+                : new Objection(
+                        false,
+                        "nodes " + survivors.keySet() + " run an earlier release and cannot confirm the loss. Update"
+                                + " one of them and try again");
+    }
+
+    private @Nullable Objection doubt(Set<String> lostNodes) {
+        List<String> starting = survivorsWhose(reach -> !reach.settled());
+        if (!starting.isEmpty()) {
+            return new Objection(
+                    false,
+                    "nodes " + starting + " are still starting and cannot tell yet which members are up. Try again");
+        }
+        for (String lost : new TreeSet<>(lostNodes)) {
+            List<String> witnesses =
+                    survivorsWhose(reach -> reach.unidentified().contains(lost));
+            if (!witnesses.isEmpty()) {
+                return new Objection(
+                        false,
+                        "lost node " + lost + ": it is connected to " + witnesses + " and may be starting with its"
+                                + " data. Wait until it has started, or stop it");
+            }
+        }
+        return null;
+    }
+
+    private List<String> survivorsWhose(Predicate<Reach> condition) {
+        List<String> names = new ArrayList<>();
+        survivors.forEach((name, report) -> {
+            Reach reach = report.reach();
+            if (reach != null && condition.test(reach)) {
+                names.add(name);
+            }
+        });
+        return names;
+    }
+}
