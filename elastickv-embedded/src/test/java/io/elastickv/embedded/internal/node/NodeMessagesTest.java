@@ -48,7 +48,7 @@ class NodeMessagesTest {
                         new NodeStatus.Shard(5, true, null),
                         70_000,
                         new NodeStatus.Shard(-1, false, new Configuration(3, List.of("n@a"), List.of())))),
-                ClusterVersion.CURRENT,
+                ClusterVersion.SECOND,
                 9,
                 false);
     }

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 /** The bytes of {@link AdminProtocol} and {@link JoinProtocol}. */
 class AdminMessagesTest {
 
-    private static final Join JOIN = new Join("n4", "ab", new PeerAddress("h", 7801), "z1");
+    private static final Join JOIN =
+            new Join("n4", "ab", new PeerAddress("h", 7801), "z1", ClusterVersion.SECOND, false);
     private static final Request REQUEST = new Request(Kind.MOVE, List.of("7", "n1", "n4"));
     private static final Answer ANSWER = new Answer(Answer.State.LATER, "no", Bytes.copyOf(new byte[] {1, 2}));
 
