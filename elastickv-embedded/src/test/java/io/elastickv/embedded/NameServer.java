@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /** A DNS server with one name, as a headless service has it. */
-final class NameServer implements AutoCloseable {
+public final class NameServer implements AutoCloseable {
     private static final int HEADER_BYTES = 12;
     private static final short TYPE_A = 1;
 
@@ -22,12 +22,20 @@ final class NameServer implements AutoCloseable {
     private volatile List<String> addresses = List.of();
 
     NameServer(String host, String name) throws SocketException {
-        this.socket = new DatagramSocket(new InetSocketAddress(host, 53));
+        this(host, 53, name);
+    }
+
+    public NameServer(String host, int port, String name) throws SocketException {
+        this.socket = new DatagramSocket(new InetSocketAddress(host, port));
         this.name = name + ".";
         new Thread(this::serve, "name-server").start();
     }
 
-    void publish(List<String> ipv4) {
+    public int port() {
+        return socket.getLocalPort();
+    }
+
+    public void publish(List<String> ipv4) {
         addresses = ipv4;
     }
 

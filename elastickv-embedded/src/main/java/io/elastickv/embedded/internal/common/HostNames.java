@@ -2,28 +2,51 @@ package io.elastickv.embedded.internal.common;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
 /**
- * Looks host names up anew. The JVM remembers an answer for 30 s, too long for a node that has moved, and that setting
- * belongs to the application. But it remembers each spelling by itself, while DNS ignores case; so the spelling changes
- * every second.
+ * Resolves host names without the JVM's DNS cache. The JVM caches an answer for 30 seconds, which is too long for a
+ * node that has moved, and a library must not change that setting for the whole application.
+ *
+ * <p>The JVM caches each spelling of a name separately, whereas DNS ignores case. This class therefore changes the
+ * capitalization of the name every second. A name with few letters has too few spellings, so {@link DirectDns} resolves
+ * such a name instead.
  */
 public final class HostNames {
-    /** Gives 64 spellings: more seconds than the JVM remembers one, and a bound on what it keeps. */
+    /** Six letters give 64 spellings. That outlasts the JVM's cache and limits the number of cache entries. */
     private static final int VARIED_LETTERS = 6;
 
     private HostNames() {}
 
-    /** All addresses of a host; blocks. */
+    /** Returns all addresses of a host. This method blocks. */
     public static List<InetAddress> lookUp(String host) throws UnknownHostException {
+        if (hasTooFewSpellings(host) && canQueryDirectly()) {
+            List<InetAddress> found =
+                    new DirectDns(Path.of("/etc/resolv.conf"), Path.of("/etc/hosts"), 53).lookUp(host);
+            if (!found.isEmpty()) {
+                return found;
+            }
+        }
         try {
             return List.of(InetAddress.getAllByName(spelling(host, System.nanoTime() / 1_000_000_000L)));
         } catch (UnknownHostException e) {
-            // Some hosts files are searched with regard to case, and so is the interface in an IPv6 address.
+            // Some hosts files are case-sensitive, and so is the interface name in an IPv6 address.
             return List.of(InetAddress.getAllByName(host));
         }
+    }
+
+    /** Returns whether the spellings repeat within the JVM's 30 seconds. IP addresses need no lookup. */
+    static boolean hasTooFewSpellings(String host) {
+        long letters = host.chars().filter(Character::isLetter).count();
+        return letters > 0 && letters < 5 && host.indexOf(':') < 0;
+    }
+
+    /** Returns false if the JVM does not use DNS, or if the runtime image lacks the JDK's DNS client. */
+    private static boolean canQueryDirectly() {
+        return System.getProperty("jdk.net.hosts.file") == null
+                && ModuleLayer.boot().findModule("jdk.naming.dns").isPresent();
     }
 
     private static String spelling(String host, long second) {
