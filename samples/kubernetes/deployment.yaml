@@ -1,4 +1,4 @@
-# One node. Apply it for each, with app-1 and app-2 in the place of app-0.
+# One node. Apply this file once per node, with the node's name substituted, as docs/kubernetes.md shows.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -12,9 +12,10 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: app-0
+  labels: {app: app}
 spec:
   replicas: 1
-  strategy: {type: Recreate} # a directory belongs to one process
+  strategy: {type: Recreate} # Only one process at a time may use a data directory.
   selector:
     matchLabels: {app: app, node: app-0}
   template:
@@ -22,9 +23,13 @@ spec:
       labels: {app: app, node: app-0}
     spec:
       terminationGracePeriodSeconds: 60
+      enableServiceLinks: false # The application finds other pods through DNS.
+      securityContext:
+        fsGroup: 1000 # Lets an image that does not run as root write to the volume.
+        fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: app
-          image: counters-app # yours
+          image: counters-app # Replace with your image.
           envFrom:
             - configMapRef: {name: app}
             - secretRef: {name: app}
@@ -33,17 +38,19 @@ spec:
               value: app-0
             - name: ELASTICKV_HOST
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            - name: ELASTICKV_FOUNDER # Set only while the ConfigMap app-founder exists.
+              valueFrom: {configMapKeyRef: {name: app-founder, key: ELASTICKV_FOUNDER, optional: true}}
           resources:
             limits: {memory: 1Gi}
-          startupProbe: # the node reads its data first
+          startupProbe: # Allows 10 minutes for the node to load its data.
             httpGet: {path: /actuator/health/liveness, port: 8080}
             failureThreshold: 60
           livenessProbe:
             httpGet: {path: /actuator/health/liveness, port: 8080}
-          readinessProbe:
+          readinessProbe: # An update continues only when the new pod has caught up.
             httpGet: {path: /actuator/health/readiness, port: 8080}
           lifecycle:
-            preStop:
+            preStop: # Delays the stop for up to 20 s while the node is needed, but cannot prevent it.
               httpGet: {path: /actuator/elastickv/may-stop, port: 8080}
           volumeMounts:
             - {name: data, mountPath: /data}

@@ -1,4 +1,4 @@
-# Names the IP addresses of all pods, also of those that wait for the others to become ready.
+# Publishes the IP addresses of all pods. That includes unready pods, which must find each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -16,10 +16,10 @@ metadata:
   name: app
 data:
   ELASTICKV_DNS: app-headless:7801
-  ELASTICKV_FOUNDER: app-0
   ELASTICKV_DATADIRECTORY: /data/elastickv
   SERVER_ADDRESS: 0.0.0.0
 ---
+# Limits evictions, for example by kubectl drain. It does not apply to updates or to kubectl delete.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

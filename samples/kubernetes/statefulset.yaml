@@ -5,7 +5,7 @@ metadata:
 spec:
   serviceName: app-headless
   replicas: 3
-  podManagementPolicy: Parallel # updates still go one by one
+  podManagementPolicy: Parallel # Updates still replace one pod at a time.
   selector:
     matchLabels: {app: app}
   template:
@@ -13,9 +13,13 @@ spec:
       labels: {app: app}
     spec:
       terminationGracePeriodSeconds: 60
+      enableServiceLinks: false # The application finds other pods through DNS.
+      securityContext:
+        fsGroup: 1000 # Lets an image that does not run as root write to the volume.
+        fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: app
-          image: counters-app # yours
+          image: counters-app # Replace with your image.
           envFrom:
             - configMapRef: {name: app}
             - secretRef: {name: app}
@@ -24,17 +28,19 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: ELASTICKV_HOST
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            - name: ELASTICKV_FOUNDER # Set only while the ConfigMap app-founder exists.
+              valueFrom: {configMapKeyRef: {name: app-founder, key: ELASTICKV_FOUNDER, optional: true}}
           resources:
             limits: {memory: 1Gi}
-          startupProbe: # the node reads its data first
+          startupProbe: # Allows 10 minutes for the node to load its data.
             httpGet: {path: /actuator/health/liveness, port: 8080}
             failureThreshold: 60
           livenessProbe:
             httpGet: {path: /actuator/health/liveness, port: 8080}
-          readinessProbe:
+          readinessProbe: # An update continues only when the new pod has caught up.
             httpGet: {path: /actuator/health/readiness, port: 8080}
           lifecycle:
-            preStop:
+            preStop: # Delays the stop for up to 20 s while the node is needed, but cannot prevent it.
               httpGet: {path: /actuator/elastickv/may-stop, port: 8080}
           volumeMounts:
             - {name: data, mountPath: /data}
