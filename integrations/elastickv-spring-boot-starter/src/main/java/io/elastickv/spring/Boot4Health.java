@@ -7,7 +7,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** The health indicator in the types of Spring Boot 4. */
+/** Registers the health indicator on Spring Boot 4, which has the health types in a different package. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(HealthIndicator.class)
 @ConditionalOnProperty(name = "management.health.elastickv.enabled", matchIfMissing = true)

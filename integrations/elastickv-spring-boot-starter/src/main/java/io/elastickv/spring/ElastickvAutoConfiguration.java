@@ -13,14 +13,25 @@ import org.springframework.boot.autoconfigure.availability.ApplicationAvailabili
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
- * Starts a node with the context, without waiting for its cluster. It is closed after the web server has finished its
- * requests, and after the beans that use it.
+ * Starts a node together with the application context, and provides the {@link ElastickvNode}, {@link KeyValueStore}
+ * and {@link AsyncKeyValueStore} beans. Spring Boot applies this configuration automatically. Two properties are
+ * required:
+ *
+ * <pre>
+ * elastickv.name=n1
+ * elastickv.data-directory=data/n1
+ * </pre>
+ *
+ * <p>Startup does not wait for the cluster to form. At shutdown, the node closes after the web server has completed its
+ * requests and after the beans that depend on the node are destroyed.
  */
 @AutoConfiguration(before = ApplicationAvailabilityAutoConfiguration.class)
 @ConditionalOnProperty(name = "elastickv.enabled", matchIfMissing = true)
@@ -28,7 +39,16 @@ import org.springframework.context.annotation.Lazy;
 @Import({Boot3Health.class, Boot4Health.class, ElastickvEndpoint.class})
 public final class ElastickvAutoConfiguration {
 
-    /** Never lazy: the other nodes need this one, whether or not the application has called it yet. */
+    /** The method is static because Spring needs this bean before it binds any properties. */
+    @Bean
+    static ConfigurationPropertiesBindHandlerAdvisor elastickvServiceLinkFilter(ConfigurableEnvironment environment) {
+        return handler -> new ServiceLinkFilter(handler, environment);
+    }
+
+    /**
+     * Starts the node. The bean is never lazy, because other nodes need this node even if the application has not used
+     * it yet.
+     */
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean

@@ -2,10 +2,24 @@ package io.elastickv.spring;
 
 import io.elastickv.embedded.Elastickv;
 
-/** A bean that changes the builder after the properties were applied to it. */
+/**
+ * A callback that adjusts the node's builder after the {@code elastickv.*} properties have been applied. Declare a bean
+ * of this type for settings that have no property:
+ *
+ * <pre>
+ * &#64;Bean
+ * ElastickvCustomizer leaseReads() {
+ *     return builder -&gt; builder.leaseReads();
+ * }
+ * </pre>
+ */
 @FunctionalInterface
 public interface ElastickvCustomizer {
 
-    /** Called once, before the node starts. */
+    /**
+     * Adjusts the builder. This method is called once, before the node starts.
+     *
+     * @param builder the builder of the application's node
+     */
     void customize(Elastickv builder);
 }

@@ -14,7 +14,7 @@ import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 
-/** The Actuator endpoint {@code elastickv}: the cluster as this node sees it. Read-only. */
+/** The read-only Actuator endpoint {@code elastickv}, which shows this node's view of the cluster. */
 @Endpoint(id = "elastickv")
 @ConditionalOnClass(Endpoint.class)
 class ElastickvEndpoint {
@@ -28,7 +28,10 @@ class ElastickvEndpoint {
             List<ShardInfo> shards,
             List<OperationInfo> operations) {}
 
-    /** Leaves a third of the time that Kubernetes gives a pod to end by default. */
+    /**
+     * The longest wait of {@code may-stop}. It leaves 10 seconds of Kubernetes' default 30-second grace period for the
+     * shutdown.
+     */
     private static final Duration STOP_PATIENCE = Duration.ofSeconds(20);
 
     private final ClusterView view;
@@ -52,7 +55,10 @@ class ElastickvEndpoint {
                 view.operations());
     }
 
-    /** {@code may-stop} waits until the cluster can do without this node, since a preStop hook asks only once. */
+    /**
+     * Serves {@code may-stop}. The request waits until the cluster can continue without this node, because Kubernetes
+     * calls a preStop hook only once.
+     */
     @ReadOperation
     WebEndpointResponse<List<String>> probe(@Selector String question) {
         if (!question.equals("may-stop")) {

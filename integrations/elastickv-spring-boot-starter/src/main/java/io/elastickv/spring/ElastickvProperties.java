@@ -14,33 +14,36 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
 /**
- * The settings of the node; an {@link ElastickvCustomizer} reaches the builder's others. A misspelt one fails the
- * start: a node that missed its seeds would form a cluster of its own.
+ * The node's settings. An {@link ElastickvCustomizer} can change the settings that have no property. An unknown
+ * property fails the startup, because a node with a misspelled {@code seeds} property would form a separate cluster.
  *
  * @param enabled Whether to start a node.
- * @param name Name of the node: unique in the cluster, and the same at every start. Required.
- * @param dataDirectory Where the node keeps its data. Required unless it is storage-less.
- * @param storageless Whether the node keeps no data, and only routes calls.
- * @param host Host at which other nodes reach this one. Default: 127.0.0.1; with dns the machine's own address.
- * @param port Port at which other nodes reach this one. Default: 7801, or any free one for a storage-less node.
- * @param seeds Addresses (host:port) of all initial members. Without any the node is a cluster of one.
- * @param join Addresses (host:port) of members of the cluster to join, instead of seeds.
- * @param bindHost Host on which the node listens, if that is not the one at which it is reached.
- * @param bindPort Port on which the node listens, if that is not the one at which it is reached.
- * @param dns Name (name:port) with the addresses of all nodes, such as a headless service.
- * @param founder Name of the node that founds a cluster if dns finds none.
- * @param sharedSecret Secret that encrypts between nodes, and without which nobody joins.
- * @param tls Certificates that do the same.
- * @param memoryLimit What the process may use. Default: the limit of its container.
- * @param zone What fails together with this node, such as a rack.
- * @param shards Number of shards that a new cluster begins with. Default: 8.
- * @param replicationFactor Replicas of each shard in a new cluster. Default: 3.
- * @param durability What an acknowledgement waits for. Default: fsync.
- * @param storage Where values are kept in memory. Default: off heap if the JVM allows it.
- * @param requestTimeout How long a call may last. Default: 5s.
- * @param electionTimeout Silence of a leader after which another is elected. Default: 1s.
- * @param replaceDeadNodesAfter Silence of a node after which its replicas are made anew on others. Default: 5m.
- * @param observeCalls Whether each call of the store beans is a Micrometer observation.
+ * @param name Name of the node. Required. Must be unique in the cluster and the same at every start.
+ * @param dataDirectory Where the node keeps its data. Required unless the node is storage-less.
+ * @param storageless Whether the node stores no data and only routes requests.
+ * @param host Host at which other nodes reach this node. Default: 127.0.0.1, or the machine's own address if dns is
+ *     set.
+ * @param port Port at which other nodes reach this node. Default: 7801, or any free port for a storage-less node.
+ * @param seeds Addresses (host:port) of all initial members. Without seeds, join or dns, the node forms a single-node
+ *     cluster.
+ * @param join Addresses (host:port) of members of an existing cluster to join. An alternative to seeds.
+ * @param bindHost Host on which the node listens, if different from the host at which other nodes reach it.
+ * @param bindPort Port on which the node listens, if different from the port at which other nodes reach it.
+ * @param dns DNS name and port (name:port) that resolve to the addresses of all nodes, such as a headless Service.
+ * @param founder Name of the node that creates a new cluster if dns finds no existing cluster.
+ * @param sharedSecret Secret that encrypts the traffic between nodes. Only nodes with the same secret can join.
+ * @param tls Certificates that encrypt the traffic between nodes. An alternative to shared-secret.
+ * @param memoryLimit Amount of memory that the process may use. Default: the limit of its container.
+ * @param zone Failure domain of the node, such as a rack or an availability zone.
+ * @param shards Initial number of shards of a new cluster. Default: 8.
+ * @param replicationFactor Number of replicas of each shard in a new cluster. Default: 3.
+ * @param durability How durable a write must be before it is acknowledged. Default: fsync.
+ * @param storage Where values are kept in memory. Default: off-heap if the JVM allows it.
+ * @param requestTimeout Maximum duration of an operation. Default: 5s.
+ * @param electionTimeout Time without a message from the leader after which an election starts. Default: 1s.
+ * @param replaceDeadNodesAfter Time after which the replicas of an unreachable node are rebuilt on other nodes.
+ *     Default: 5m.
+ * @param observeCalls Whether each operation on the store beans is recorded as a Micrometer observation.
  */
 @ConfigurationProperties(prefix = "elastickv", ignoreUnknownFields = false)
 record ElastickvProperties(
@@ -70,12 +73,12 @@ record ElastickvProperties(
         boolean observeCalls) {
 
     /**
-     * PEM files, which are read again when they change.
+     * The PEM files for TLS. The node reloads the files when they change.
      *
-     * @param certificate File with the certificate of the node.
-     * @param privateKey File with its key.
-     * @param authorities File with the certificates that are trusted.
-     * @param requireName What the certificates of other nodes have to name, instead of their hosts.
+     * @param certificate File with the node's certificate and any intermediate certificates.
+     * @param privateKey File with the node's private key.
+     * @param authorities File with the trusted certificates.
+     * @param requireName DNS name that the certificates of other nodes must contain, instead of their hosts.
      */
     record Certificates(
             @Nullable String certificate,
@@ -100,7 +103,7 @@ record ElastickvProperties(
             builder.bindAddress(bindHost != null ? bindHost : "0.0.0.0", bindPort != null ? bindPort : actualPort);
         }
         if (sharedSecret != null && tls != null) {
-            throw new IllegalArgumentException("shared-secret and tls: leave one of the two out");
+            throw new IllegalArgumentException("shared-secret and tls are both set; remove one of them");
         }
         Optional.ofNullable(dns).ifPresent(builder::dns);
         Optional.ofNullable(founder).ifPresent(builder::founder);
@@ -114,7 +117,7 @@ record ElastickvProperties(
         if (storageless) {
             builder.storageless();
         }
-        // Not bound as a Path, which Spring would look for among its resources.
+        // The property is a String because Spring would resolve a Path as a resource location.
         Optional.ofNullable(dataDirectory)
                 .filter(text -> !text.isBlank())
                 .map(Path::of)
@@ -134,7 +137,7 @@ record ElastickvProperties(
         return builder;
     }
 
-    /** Without the secret. */
+    /** Returns a description that omits the secret. */
     @Override
     public String toString() {
         return "ElastickvProperties[name=" + name + "]";

@@ -5,7 +5,10 @@ import org.springframework.boot.availability.AvailabilityState;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 
-/** The application's liveness and readiness with those of its node, so that the stock probes need no configuration. */
+/**
+ * Combines the application's liveness and readiness with the node's, so that Spring Boot's standard probes cover the
+ * node without further configuration.
+ */
 final class NodeAvailability extends ApplicationAvailabilityBean {
 
     private final NodeProbes probes;

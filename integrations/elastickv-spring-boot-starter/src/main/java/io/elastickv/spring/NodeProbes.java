@@ -11,13 +11,13 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the questions of a deployment about the local node. Thread-safe. */
+/** Determines the liveness, readiness and health of the local node, and whether the node may stop. Thread-safe. */
 final class NodeProbes {
 
-    /** Half of what Kubernetes gives a probe by default. */
+    /** Half of the default timeout of a Kubernetes probe. */
     private static final Duration TIMEOUT = Duration.ofMillis(500);
 
-    /** A status by its name in Spring Boot, and the reasons. */
+    /** The name of a Spring Boot health status, with the details that explain the status. */
     record Verdict(String status, Map<String, Object> details) {}
 
     private final ElastickvNode node;
@@ -38,14 +38,14 @@ final class NodeProbes {
     }
 
     /**
-     * Once it has caught up only its own failure counts, or an outage of one shard would take the traffic from all
-     * instances.
+     * Returns whether the node should receive traffic. After the node has caught up once, only its own failure makes it
+     * unready. Otherwise, an outage of one shard would take all instances out of service.
      */
     boolean isReady() {
         return !hasFailed() && (caughtUp || readiness().isReady());
     }
 
-    /** Asks the leaders; blocks for a moment. */
+    /** Queries the shard leaders for this node's readiness. Blocks for up to {@link #TIMEOUT}. */
     Readiness readiness() {
         try {
             Readiness readiness = node.cluster().readiness(node.name(), TIMEOUT);
@@ -59,7 +59,10 @@ final class NodeProbes {
         }
     }
 
-    /** Why the cluster still needs this node when the patience is over; empty as soon as it does not. */
+    /**
+     * Waits until the cluster can continue without this node, and then returns an empty list. If {@code patience}
+     * elapses first, returns the reasons why the node is still needed.
+     */
     List<String> awaitDispensable(Duration patience) {
         long deadlineNanos = System.nanoTime() + patience.toNanos();
         while (true) {

@@ -1,4 +1,4 @@
-/** A node that starts and stops with a Spring Boot 3 or 4 application. */
+/** Runs an Elastickv node that starts and stops with a Spring Boot 3 or 4 application. */
 @NullMarked
 package io.elastickv.spring;
 

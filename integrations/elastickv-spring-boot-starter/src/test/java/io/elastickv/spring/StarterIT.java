@@ -11,13 +11,20 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.embedded.FreePorts;
 import java.io.IOException;
+import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.availability.ApplicationAvailability;
@@ -26,6 +33,8 @@ import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 @Timeout(120)
 class StarterIT {
@@ -117,6 +126,94 @@ class StarterIT {
         assertThatThrownBy(() -> start("a", port, "elastickv.shards=0"))
                 .hasMessageContaining("elastickv.*: shards = 0");
         assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void anUnresolvedPlaceholderInTheSecretFailsTheStart() {
+        assertThatThrownBy(() -> start("a", FreePorts.choose(), "elastickv.shared-secret=${UNDEFINED_CLUSTER_SECRET}")
+                        .close())
+                .hasMessageContainingAll("sharedSecret", "unresolved placeholder");
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ELASTICKV_SHAREDSECRET", "ELASTICKV_SHARED_SECRET"})
+    void bothSpellingsOfTheSecretVariableAreRead(String variable) {
+        assertThatThrownBy(
+                        () -> startWith(Map.of(variable, "$(CLUSTER_SECRET)"), "elastickv.port=" + FreePorts.choose())
+                                .close())
+                .hasMessageContaining("unresolved placeholder");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"%d", "${ELASTICKV_PORT:%d}"})
+    void kubernetesServiceLinksAreNotTakenForProperties(String portProperty) {
+        int port = FreePorts.choose();
+        try (var context = startWith(
+                serviceLinks(),
+                "elastickv.port=" + portProperty.formatted(port),
+                "elastickv.seeds[0]=${ELASTICKV_SERVICE_HOST}:" + port)) {
+            ElastickvProperties properties = context.getBean(ElastickvProperties.class);
+            assertThat(properties.port()).isEqualTo(port);
+            assertThat(properties.bindPort()).isNull();
+            assertThat(properties.seeds()).containsExactly("127.0.0.1:" + port);
+            context.getBean(KeyValueStore.class).withTimeout(PATIENCE).put(KEY, KEY);
+            assertThat(context.getEnvironment().getProperty("ELASTICKV_PORT")).startsWith("tcp://");
+        }
+    }
+
+    @Test
+    void serviceLinksHideNeitherRealVariablesNorMistakes() {
+        int port = FreePorts.choose();
+        Map<String, Object> variables = serviceLinks();
+        variables.put("ELASTICKV_PORT", Integer.toString(port));
+        try (var context = startWith(variables, "elastickv.port=1")) {
+            assertThat(context.getBean(ElastickvProperties.class).port()).isEqualTo(port);
+        }
+        assertThatThrownBy(() -> startWith(serviceLinks(), "elastickv.port=many"))
+                .hasStackTraceContaining("\"many\"");
+        assertThatThrownBy(() -> startWith(serviceLinks(), "elastickv.port=" + port, "elastickv.seed=127.0.0.1:1"))
+                .hasStackTraceContaining("[elastickv.seed] were left unbound");
+    }
+
+    /**
+     * Returns the variables for Services named elastickv, elastickv-redis, and elastickv-PROPERTY for each property.
+     */
+    private static Map<String, Object> serviceLinks() {
+        List<String> suffixes = new ArrayList<>(List.of("", "_REDIS", "_BIND", "_SEEDS_0", "_TLS_CERTIFICATE"));
+        for (RecordComponent property : ElastickvProperties.class.getRecordComponents()) {
+            suffixes.add("_" + property.getName().toUpperCase(Locale.ROOT));
+            suffixes.add("_" + property.getName().replaceAll("([A-Z])", "_$1").toUpperCase(Locale.ROOT));
+        }
+        Map<String, Object> links = new HashMap<>();
+        for (String suffix : suffixes) {
+            String service = "ELASTICKV" + suffix;
+            links.put(service + "_SERVICE_HOST", "127.0.0.1");
+            links.put(service + "_SERVICE_PORT", "7801");
+            links.put(service + "_SERVICE_PORT_CLUSTER", "7801");
+            links.put(service + "_PORT", "tcp://127.0.0.1:7801");
+            links.put(service + "_PORT_7801_TCP", "tcp://127.0.0.1:7801");
+            links.put(service + "_PORT_7801_TCP_PROTO", "tcp");
+            links.put(service + "_PORT_7801_TCP_PORT", "7801");
+            links.put(service + "_PORT_7801_TCP_ADDR", "127.0.0.1");
+        }
+        return links;
+    }
+
+    private ConfigurableApplicationContext startWith(Map<String, Object> variables, String... properties) {
+        StandardEnvironment environment = new StandardEnvironment();
+        String name = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
+        environment.getPropertySources().replace(name, new SystemEnvironmentPropertySource(name, variables));
+        return new SpringApplicationBuilder(Application.class)
+                .environment(environment)
+                .properties(
+                        "spring.main.banner-mode=off",
+                        "elastickv.storage=heap",
+                        "elastickv.shards=1",
+                        "elastickv.name=a",
+                        "elastickv.data-directory=" + directory.resolve("a"))
+                .properties(properties)
+                .run();
     }
 
     @Test

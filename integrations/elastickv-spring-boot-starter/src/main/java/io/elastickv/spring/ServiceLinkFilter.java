@@ -1,0 +1,80 @@
+package io.elastickv.spring;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiPredicate;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+/**
+ * Keeps Kubernetes service links out of the {@code elastickv.*} properties.
+ *
+ * <p>Kubernetes defines environment variables for each Service in a pod's namespace. A Service named {@code elastickv}
+ * yields {@code ELASTICKV_PORT=tcp://10.0.0.1:7801}, which Spring takes for {@code elastickv.port}. A Service named
+ * {@code elastickv-seeds} yields variables that Spring takes for elements of {@code elastickv.seeds}. Such a variable
+ * is never a valid value. When a property fails to bind, this handler therefore binds it again without the service
+ * links. The environment itself stays unchanged, because the application may use the variables.
+ */
+final class ServiceLinkFilter extends AbstractBindHandler {
+    private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("elastickv");
+    private static final Pattern LINK_URL = Pattern.compile("(tcp|udp|sctp)://.*");
+    private static final Pattern LINK_NAME =
+            Pattern.compile("ELASTICKV(_.+)?_(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_\\d+_(TCP|UDP|SCTP)(_.+)?)");
+
+    private final BindHandler parent;
+    private final ConfigurableEnvironment environment;
+
+    ServiceLinkFilter(BindHandler parent, ConfigurableEnvironment environment) {
+        super(parent);
+        this.parent = parent;
+        this.environment = environment;
+    }
+
+    @Override
+    public @Nullable Object onFailure(
+            ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) throws Exception {
+        if (!PREFIX.isAncestorOf(name)) {
+            return super.onFailure(name, target, context, error);
+        }
+        // A placeholder may refer to a link on purpose, as in ${ELASTICKV_SERVICE_HOST}, so only the URL is hidden
+        // there.
+        Binder withoutLinks = new Binder(
+                ConfigurationPropertySources.from(sourcesWithout(ServiceLinkFilter::isLink)),
+                new PropertySourcesPlaceholdersResolver(sourcesWithout(ServiceLinkFilter::isPortUrl)));
+        return withoutLinks.bind(name, target, parent).orElse(null);
+    }
+
+    private static boolean isLink(String variable, Object value) {
+        return LINK_NAME.matcher(variable).matches() || isPortUrl(variable, value);
+    }
+
+    private static boolean isPortUrl(String variable, Object value) {
+        return variable.endsWith("_PORT") && LINK_URL.matcher(value.toString()).matches();
+    }
+
+    private List<PropertySource<?>> sourcesWithout(BiPredicate<String, Object> hidden) {
+        return environment.getPropertySources().stream()
+                .filter(source -> !ConfigurationPropertySources.isAttachedConfigurationPropertySource(source))
+                .<PropertySource<?>>map(source -> {
+                    if (!(source instanceof SystemEnvironmentPropertySource variables)) {
+                        return source;
+                    }
+                    Map<String, Object> kept = new HashMap<>(variables.getSource());
+                    kept.entrySet().removeIf(entry -> hidden.test(entry.getKey(), entry.getValue()));
+                    return new SystemEnvironmentPropertySource(source.getName(), kept);
+                })
+                .toList();
+    }
+}
