@@ -3,18 +3,26 @@ package io.elastickv.embedded;
 import java.util.Collection;
 
 /**
- * Says where the nodes of a cluster are now, such as by asking the Kubernetes API or Consul.
+ * Finds the current addresses of a cluster's nodes, for example by querying the Kubernetes API or Consul.
+ *
+ * <pre>{@code
+ * Discovery fromFile = () -> Files.readAllLines(Path.of("/etc/app/nodes"));
+ * Elastickv.builder().name(name).dataDirectory(data).discovery(fromFile).founder("app-0").start();
+ * }</pre>
  *
  * @see Elastickv#discovery
  */
 @FunctionalInterface
 public interface Discovery {
     /**
-     * The addresses of the nodes that store data, {@code host:port} each: ready or not, the asking one included. A host
-     * name stands for all its IP addresses. Called on a thread of its own, every second while a node is missing and
-     * every ten otherwise; may block.
+     * Returns the addresses of all nodes that store data, including the calling node and nodes that are not ready yet.
      *
-     * @throws Exception if there is no answer now: it is logged, and the last answer stays
+     * <p>The node calls this method on a dedicated thread, so the method may block. It is called every second while a
+     * node is missing, and every ten seconds otherwise.
+     *
+     * @return addresses of the form {@code host:port}; a host name stands for all of its IP addresses
+     * @throws Exception if the addresses are currently unavailable. The node logs the exception and keeps the previous
+     *     result.
      */
     Collection<String> addresses() throws Exception;
 }

@@ -1,6 +1,8 @@
 package io.elastickv.embedded;
 
+import io.elastickv.api.internal.Placeholders;
 import io.elastickv.embedded.internal.tls.Contexts;
+import io.elastickv.embedded.internal.tls.NamedPeerContext;
 import io.elastickv.embedded.internal.tls.PemFiles;
 import io.elastickv.embedded.internal.tls.ReloadingContext;
 import io.elastickv.embedded.internal.tls.SharedSecret;
@@ -13,11 +15,20 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
- * The keys of a node and whom it trusts, for {@link Elastickv#tls} and for the Redis adapter. Files are read at once,
- * and again for a new connection if they have changed. Immutable and thread-safe.
+ * The key of a node and the certificates that the node trusts. Pass an instance to {@link Elastickv#tls} or to the
+ * Redis adapter.
  *
- * <p>A peer's certificate has to be trusted and valid. It also has to name the peer's host, unless it has the same
- * subject and names as this node's own, which makes it a certificate of the whole cluster.
+ * <pre>{@code
+ * Tls tls = Tls.pem(Path.of("tls.crt"), Path.of("tls.key"), Path.of("ca.crt")).requireName("*.app.example");
+ * ElastickvNode node = Elastickv.builder().name("n1").dataDirectory(data).tls(tls).start();
+ * }</pre>
+ *
+ * <p>Another node's certificate must be trusted and within its validity period. Unless {@link #requireName} is used,
+ * the certificate must also name that node's host, or have the same subject and names as this node's certificate. The
+ * second rule lets the whole cluster share one certificate.
+ *
+ * <p>The factory methods read their files immediately. If the files change later, new connections use the new contents.
+ * Instances are immutable and thread-safe.
  */
 public final class Tls implements Supplier<SSLContext> {
     private static final int MIN_SECRET_LENGTH = 16;
@@ -29,7 +40,11 @@ public final class Tls implements Supplier<SSLContext> {
     }
 
     /**
-     * Contexts with a key and with what is trusted. {@code contexts} is asked for each connection, by several threads.
+     * Returns settings that use the application's own contexts.
+     *
+     * @param contexts supplies a context with the node's key and the trusted certificates. The supplier is called for
+     *     each connection, from several threads.
+     * @return the settings, or {@code contexts} itself if it is a {@code Tls}
      */
     public static Tls of(Supplier<SSLContext> contexts) {
         return contexts instanceof Tls tls
@@ -38,12 +53,13 @@ public final class Tls implements Supplier<SSLContext> {
     }
 
     /**
-     * PEM files.
+     * Returns settings that are read from PEM files. The three paths may refer to the same file.
      *
-     * @param certificate that of the node, followed by any intermediate ones
-     * @param privateKey not encrypted: PKCS#8, PKCS#1 or SEC1
-     * @param authorities the certificates that are trusted
-     * @throws IllegalArgumentException if a file cannot be used; the message says which and why
+     * @param certificate the node's certificate and any intermediate or root certificates, in any order
+     * @param privateKey the node's unencrypted key, in PKCS#8, PKCS#1 or SEC1 format
+     * @param authorities the trusted certificates
+     * @return the settings
+     * @throws IllegalArgumentException if a file is missing or invalid; the message names the file and the reason
      */
     public static Tls pem(Path certificate, Path privateKey, Path authorities) {
         List<Path> files = List.of(certificate, privateKey, authorities);
@@ -51,15 +67,29 @@ public final class Tls implements Supplier<SSLContext> {
                 files, () -> PemFiles.context(certificate, privateKey, authorities), System::nanoTime));
     }
 
-    /** As {@link #keyStore(Path, String, Path, String)}, with the key and the trusted certificates in one file. */
+    /**
+     * Returns settings that are read from one PKCS12 or JKS file, which contains both the key and the trusted
+     * certificates.
+     *
+     * @param file the key store
+     * @param password the password of the file and of the key
+     * @return the settings
+     * @throws IllegalArgumentException if the file is missing or invalid, or the password is wrong
+     */
     public static Tls keyStore(Path file, String password) {
         return keyStore(file, password, file, password);
     }
 
     /**
-     * PKCS12 or JKS files.
+     * Returns settings that are read from a key store and a trust store in PKCS12 or JKS format.
      *
-     * @throws IllegalArgumentException if a file cannot be used; the message says which and why
+     * @param file the key store with the node's key and certificate
+     * @param password the password of the key store and of the key
+     * @param trustStore the store with the trusted certificates
+     * @param trustPassword the password of the trust store
+     * @return the settings
+     * @throws IllegalArgumentException if a file is missing or invalid, or a password is wrong; the message names the
+     *     file and the reason
      */
     public static Tls keyStore(Path file, String password, Path trustStore, String trustPassword) {
         return of(new ReloadingContext(
@@ -69,47 +99,68 @@ public final class Tls implements Supplier<SSLContext> {
     }
 
     /**
-     * TLS with a key that is derived from a secret. Whoever reaches a node's port can test guesses offline, so make it
-     * random, as {@code openssl rand -base64 32} does. White space around it is ignored.
+     * Returns settings whose key is derived from a secret that all nodes share. Anyone who can reach a node's port can
+     * test guesses offline, so use a random secret, such as the output of {@code openssl rand -base64 32}. Leading and
+     * trailing white space is ignored.
      *
-     * @param alsoAccepted secrets that peers may have instead, while the secret is being changed
-     * @throws IllegalArgumentException if one has fewer than 16 characters
+     * @param secret the secret with which this node authenticates itself
+     * @param alsoAccepted other secrets that peers may use while the cluster's secret is being changed
+     * @return the settings
+     * @throws IllegalArgumentException if a secret has fewer than 16 characters, or contains an unresolved placeholder
+     *     such as <code>${CLUSTER_SECRET}</code>
      */
     public static Tls sharedSecret(String secret, String... alsoAccepted) {
         List<String> secrets = Stream.concat(Stream.of(secret), Stream.of(alsoAccepted))
                 .map(one -> Objects.requireNonNull(one, "sharedSecret").strip())
+                .map(one -> Placeholders.requireResolved("sharedSecret", one))
                 .toList();
         if (secrets.stream().anyMatch(one -> one.length() < MIN_SECRET_LENGTH)) {
             throw new IllegalArgumentException("sharedSecret: needs at least " + MIN_SECRET_LENGTH
-                    + " characters; make one with: openssl rand -base64 32");
+                    + " characters; generate a secret with: openssl rand -base64 32");
         }
         SSLContext context = SharedSecret.context(secrets);
         return of(() -> context);
     }
 
     /**
-     * Accepts only peers whose certificate has this DNS name, wherever they are: for an authority that also signs for
-     * others. A first label {@code *} stands for any.
+     * Returns a copy of these settings that accepts only peers whose certificate contains a DNS name. The peer's host
+     * is then not checked. Use this method if the certificate authority also signs certificates for other applications.
+     *
+     * <p>A Redis adapter that uses the returned settings applies the name to its clients, provided that the adapter
+     * requires client certificates.
+     *
+     * @param name the required DNS name; {@code *} as the first label matches any single label
+     * @return the new settings
+     * @throws IllegalArgumentException if {@code name} is blank or contains an unresolved placeholder
      */
     public Tls requireName(String name) {
-        if (name.isBlank()) {
+        if (Placeholders.requireResolved("requireName", name).isBlank()) {
             throw new IllegalArgumentException("requireName: the name must not be empty");
         }
         return new Tls(new TlsPolicy(policy.contexts(), name.strip(), policy.allowsPlainText()));
     }
 
     /**
-     * Also accepts peers without TLS, <b>so anybody</b>. For the first of the two rolling restarts that bring TLS to a
-     * running cluster.
+     * Returns a copy of these settings that also accepts nodes without TLS. <b>Anyone who can reach the node's port can
+     * then join.</b> Use this method only for the first of the two rolling restarts that enable TLS in a running
+     * cluster. The Redis adapter ignores this setting.
+     *
+     * @return the new settings
      */
     public Tls allowPlainText() {
         return new Tls(new TlsPolicy(policy.contexts(), policy.requiredName(), true));
     }
 
-    /** The context for a new connection. */
+    /**
+     * Returns the context for a new connection.
+     *
+     * @return a context with the current key and trusted certificates
+     */
     @Override
     public SSLContext get() {
-        return policy.contexts().get();
+        SSLContext context = policy.contexts().get();
+        String requiredName = policy.requiredName();
+        return requiredName == null ? context : new NamedPeerContext(context, requiredName);
     }
 
     TlsPolicy policy() {

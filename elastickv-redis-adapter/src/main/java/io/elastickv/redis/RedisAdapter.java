@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.Placeholders;
 import io.elastickv.redis.internal.acl.Rules;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.acl.Users;
@@ -22,12 +23,20 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves a node's store to Redis clients, in RESP2 and RESP3: plain clients and those that know Redis Cluster. Any
- * adapter takes any command, whichever node leads the key's shard. Thread-safe.
+ * Serves a node's store to Redis clients over RESP2 and RESP3. Both standalone clients and Redis Cluster clients work.
+ * Every adapter accepts every command, no matter which node leads the key's shard.
  *
- * <p>Adapters of different nodes know each other through the cluster; each publishes its address as the node's
- * attribute {@code redis.address}, or with TLS {@code redis.tls-address}. Closing an adapter ends its connections; the
- * node stays. Close the adapter before its node.
+ * <pre>{@code
+ * try (RedisAdapter redis = RedisAdapter.builder(node).bind("127.0.0.1", 6379).password(password).start()) {
+ *     // Redis clients can connect until the adapter is closed.
+ * }
+ * }</pre>
+ *
+ * <p>The adapters of a cluster find each other through node attributes. Each adapter publishes its address in the
+ * attribute {@code redis.address}, or in {@code redis.tls-address} if it uses TLS.
+ *
+ * <p>Closing an adapter closes its connections but not its node. Close the adapter before the node. This class is
+ * thread-safe.
  */
 public final class RedisAdapter implements AutoCloseable {
 
@@ -37,23 +46,32 @@ public final class RedisAdapter implements AutoCloseable {
         this.server = server;
     }
 
-    /** A builder with the defaults that its methods name. */
+    /**
+     * Returns a builder with the default settings.
+     *
+     * @param node the node whose store the adapter serves
+     * @return a new builder
+     */
     public static Builder builder(ElastickvNode node) {
         return new Builder(node);
     }
 
-    /** Where the adapter listens; the port is the real one even if port 0 was asked for. */
+    /**
+     * Returns the address on which the adapter listens.
+     *
+     * @return the bound address, which has the actual port even if port 0 was requested
+     */
     public InetSocketAddress address() {
         return server.address();
     }
 
-    /** Ends all connections and releases the port and the threads; idempotent. */
+    /** Closes all connections and releases the port and the threads. Calling this method again has no effect. */
     @Override
     public void close() {
         server.close();
     }
 
-    /** Collects the settings. Not thread-safe. */
+    /** Configures and starts a {@link RedisAdapter}. A builder is not thread-safe. */
     public static final class Builder {
 
         private static final int MAX_STRING_BYTES = Limits.MAX_VALUE_BYTES + 64 * 1024;
@@ -85,9 +103,12 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * Where to listen; 127.0.0.1 and 6379 by default. Port 0 takes a free one.
+         * Sets the address to listen on. The default is 127.0.0.1:6379.
          *
-         * @throws IllegalArgumentException if {@code bindPort} is not from 0 to 65535, or {@code bindHost} is empty
+         * @param bindHost the host name or IP address of a local interface
+         * @param bindPort the port, or 0 for any free port
+         * @return this builder
+         * @throws IllegalArgumentException if {@code bindPort} is not from 0 to 65535, or {@code bindHost} is blank
          */
         public Builder bind(String bindHost, int bindPort) {
             if (Objects.requireNonNull(bindHost, "host").isBlank()) {
@@ -102,10 +123,12 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * Under which host clients are told to reach this adapter. By default the host it is bound to, and if that
-         * stands for all interfaces, the host of the node's cluster address.
+         * Sets the host that the adapter reports to cluster clients. The default is the bind host. If the adapter
+         * listens on all interfaces, the default is the host of the node's cluster address.
          *
-         * @throws IllegalArgumentException if {@code value} is empty
+         * @param value the host name or IP address at which clients reach this adapter
+         * @return this builder
+         * @throws IllegalArgumentException if {@code value} is blank
          */
         public Builder advertisedHost(String value) {
             if (Objects.requireNonNull(value, "advertisedHost").isBlank()) {
@@ -116,9 +139,11 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * Under which port clients are told to reach this adapter, such as the one that a container publishes. By
-         * default the port that it is bound to.
+         * Sets the port that the adapter reports to cluster clients, such as the published port of a container. The
+         * default is the bound port.
          *
+         * @param value the port at which clients reach this adapter
+         * @return this builder
          * @throws IllegalArgumentException if {@code value} is not from 1 to 65535
          */
         public Builder advertisedPort(int value) {
@@ -130,26 +155,32 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * The password that clients must give, that of the user {@code default}, who may do everything; none by
-         * default.
+         * Sets the password of the user {@code default}, which has all permissions. By default, no password is
+         * required.
          *
-         * @throws IllegalArgumentException if {@code value} is empty
+         * @param value the password that clients must send
+         * @return this builder
+         * @throws IllegalArgumentException if {@code value} is empty or contains an unresolved placeholder such as
+         *     <code>${PASSWORD}</code>
          */
         public Builder password(String value) {
             if (Objects.requireNonNull(value, "password").isEmpty()) {
                 throw new IllegalArgumentException("password = \"\": must not be empty");
             }
-            password = Bytes.utf8(value);
+            password = Bytes.utf8(Placeholders.requireResolved("password", value));
             return this;
         }
 
         /**
-         * Defines a user in the syntax of Redis' {@code ACL SETUSER}, without selectors, such as {@code "on >secret
-         * ~app:* +@all -@dangerous"}. Once there are users, the user {@code default} is off unless it is defined too,
-         * or has a {@link #password}.
+         * Defines a user. The rules have the syntax of the Redis command {@code ACL SETUSER} without selectors, for
+         * example {@code "on >secret ~app:* +@all -@dangerous"}. Once any user is defined, the user {@code default} is
+         * disabled unless it is also defined or has a {@link #password}.
          *
-         * @throws IllegalArgumentException if the name is taken or not valid, or a rule is not; the message tells the
-         *     rule's number and never its text
+         * @param name the user's name
+         * @param rules the user's rules, separated by spaces
+         * @return this builder
+         * @throws IllegalArgumentException if the name is invalid or already defined, a rule is invalid, or a password
+         *     contains an unresolved placeholder. The message gives the position of the rule but never its text.
          */
         public Builder user(String name, String rules) {
             User user = Rules.parse(Objects.requireNonNull(name, "name"), Objects.requireNonNull(rules, "rules"));
@@ -160,8 +191,12 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * A file of further users, a line {@code user <name> <rules>} for each, as {@link #user} takes them. It is read
-         * by {@link #start()} and by the command {@code ACL LOAD}. None by default.
+         * Sets a file with additional users. Each line has the form {@code user <name> <rules>}, with rules as in
+         * {@link #user}. The file is read by {@link #start()} and by the command {@code ACL LOAD}. By default, there is
+         * no file.
+         *
+         * @param value the path of the file
+         * @return this builder
          */
         public Builder aclFile(Path value) {
             aclFile = Objects.requireNonNull(value, "aclFile");
@@ -169,9 +204,18 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * Lets the port speak TLS 1.2 and 1.3, and nothing else; plain text by default. {@code contexts} is asked once
-         * by {@link #start()}, which fails if it throws, and then for each connection, so that certificates can change
-         * without a restart. It is called on the threads of connections: it must be thread-safe and quick.
+         * Enables TLS. The port then accepts only TLS 1.2 and 1.3. By default, the port uses plain text.
+         *
+         * <p>The supplier is called once by {@link #start()}, which fails if the supplier throws. It is then called for
+         * each connection, so certificates can change without a restart. The supplier runs on the connection threads,
+         * so it must be thread-safe and fast.
+         *
+         * <p>The supplier may be the node's {@code Tls} object. If that object has a required name and
+         * {@link #requireClientCertificates} is set, the adapter accepts only clients whose certificate contains the
+         * name.
+         *
+         * @param contexts supplies the context with the adapter's key and the trusted certificates
+         * @return this builder
          */
         public Builder tls(Supplier<SSLContext> contexts) {
             tls = Objects.requireNonNull(contexts, "tls");
@@ -179,8 +223,11 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * Whether clients must show a certificate that the context of {@link #tls} trusts; not by default. A
-         * certificate lets a client connect, and does not choose its user.
+         * Sets whether clients must present a certificate that the {@link #tls} context trusts. The default is false. A
+         * certificate allows a client to connect, but does not select the client's user.
+         *
+         * @param value true to require client certificates
+         * @return this builder
          */
         public Builder requireClientCertificates(boolean value) {
             requireClientCertificates = value;
@@ -188,9 +235,11 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * The longest time from a connection's beginning to the end of its TLS handshake; 10 s by default.
+         * Sets the time allowed from accepting a connection to completing its TLS handshake. The default is 10 seconds.
          *
-         * @throws IllegalArgumentException if {@code value} is below 1 ms
+         * @param value the timeout
+         * @return this builder
+         * @throws IllegalArgumentException if {@code value} is less than 1 ms
          */
         public Builder tlsHandshakeTimeout(Duration value) {
             tlsHandshakeTimeout = atLeastAMillisecond("tlsHandshakeTimeout", value);
@@ -198,9 +247,11 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * The longest time that a command may take; 5 s by default.
+         * Sets the maximum duration of a command. The default is 5 seconds.
          *
-         * @throws IllegalArgumentException if {@code value} is below 1 ms
+         * @param value the timeout
+         * @return this builder
+         * @throws IllegalArgumentException if {@code value} is less than 1 ms
          */
         public Builder timeout(Duration value) {
             timeout = atLeastAMillisecond("timeout", value);
@@ -208,8 +259,10 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * The most clients at a time; further ones get an error. 10,000 by default.
+         * Sets the maximum number of connected clients. Additional clients receive an error. The default is 10,000.
          *
+         * @param value the maximum number of clients
+         * @return this builder
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder maxClients(int value) {
@@ -218,8 +271,10 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * The number of threads for connections; the number of cores, but at most 4, by default.
+         * Sets the number of threads that serve connections. The default is the number of processors, but at most 4.
          *
+         * @param value the number of threads
+         * @return this builder
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder threads(int value) {
@@ -228,9 +283,11 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * The most commands of one client that are under way at a time; more are left unread until some have ended. 512
-         * by default.
+         * Sets the maximum number of commands in flight for each client. At the limit, the adapter stops reading from
+         * the client until some commands complete. The default is 512.
          *
+         * @param value the maximum number of commands
+         * @return this builder
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder maxPipeline(int value) {
@@ -239,11 +296,16 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * How many bytes of one client's commands and replies are kept in memory; if there are more, no more of its
-         * commands are read until it has read replies. Many a client sends a whole pipeline before it reads: one whose
-         * replies have more than this is disconnected after five minutes. Values on their way from the store, of
-         * {@link #maxPipeline} commands at most, come on top. A sixteenth of the heap, but at least 32 MiB, by default.
+         * Sets how many bytes of commands and replies the adapter buffers for each client. At the limit, the adapter
+         * stops reading the client's commands until the client reads replies. The default is one sixteenth of the
+         * maximum heap size, but at least 32 MiB.
          *
+         * <p>Many clients send a whole pipeline before they read any reply. If the replies exceed this limit, such a
+         * client cannot make progress and is disconnected after five minutes. The limit does not include values that
+         * are still being fetched from the store for up to {@link #maxPipeline} commands.
+         *
+         * @param value the limit in bytes
+         * @return this builder
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder maxUnreadBytes(long value) {
@@ -254,26 +316,33 @@ public final class RedisAdapter implements AutoCloseable {
             return this;
         }
 
-        /** The wall clock; the system's by default. */
+        /**
+         * Sets the wall clock that the adapter uses. The default is the system clock.
+         *
+         * @param value the clock
+         * @return this builder
+         */
         public Builder clock(InstantSource value) {
             clock = Objects.requireNonNull(value, "clock");
             return this;
         }
 
         /**
-         * Binds and begins to serve.
+         * Binds the port and starts serving clients.
          *
-         * @throws java.io.UncheckedIOException if the address can't be bound, for example because the port is in use,
-         *     or the ACL file can't be read
-         * @throws IllegalArgumentException if settings contradict each other, the ACL file is not valid, or no user is
-         *     on
+         * @return the running adapter, which the caller must close
+         * @throws java.io.UncheckedIOException if the address cannot be bound, for example because the port is in use,
+         *     or the ACL file cannot be read
+         * @throws IllegalArgumentException if settings contradict each other, the ACL file is invalid, or no user is
+         *     enabled
          */
         public RedisAdapter start() {
             if (requireClientCertificates && tls == null) {
                 throw new IllegalArgumentException("requireClientCertificates = true: needs tls");
             }
             if (password != null && users.containsKey(Users.DEFAULT)) {
-                throw new IllegalArgumentException("password and user = default: give the password in the rules alone");
+                throw new IllegalArgumentException(
+                        "password and user = default: remove one of them; the user's rules can contain the password");
             }
             return new RedisAdapter(new RedisServer(
                     node,

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.elastickv.api.Limits;
+import io.elastickv.embedded.Tls;
+import io.elastickv.embedded.internal.tls.TestAuthority;
 import io.elastickv.redis.fake.FakeCluster;
 import io.lettuce.core.SslOptions;
 import io.lettuce.core.cluster.ClusterClientOptions;
@@ -20,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
@@ -123,6 +126,51 @@ class RedisTlsIT {
         assertThat(connect(port, certificates.context("expired"), protocol).inline("PING"))
                 .startsWith("-ERR client refused: its certificate has expired");
         assertThat(warnings.only()).contains("has expired");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void aRequiredNameKeepsOtherClientsOfTheAuthorityOut(String protocol, @TempDir Path directory) throws Exception {
+        TestAuthority authority = new TestAuthority("shared");
+        Tls own = issue(authority, directory, "node.app.test").requireName("*.app.test");
+        SSLContext member = issue(authority, directory, "client.app.test").get();
+        SSLContext other = issue(authority, directory, "client.other.test").get();
+        AtomicReference<Tls> current = new AtomicReference<>(own);
+        Supplier<SSLContext> wrapped = () -> current.get().get();
+        for (Supplier<SSLContext> contexts : List.<Supplier<SSLContext>>of(own, wrapped)) {
+            int port = start(builder().tls(contexts).requireClientCertificates(true));
+            // The second connection may resume the TLS session of the first.
+            for (int i = 0; i < 2; i++) {
+                assertThat(connect(port, member, protocol).inline("PING")).isEqualTo(PONG);
+                assertThat(connect(port, other, protocol).inline("PING"))
+                        .startsWith("-ERR client refused: its certificate does not contain the required name");
+            }
+        }
+        assertThat(warnings.lines().get(0)).contains("client.other.test", "*.app.test is required");
+    }
+
+    @Test
+    void aRequiredNameWithoutClientCertificatesIsReported() throws Exception {
+        int port = start(builder().tls(Tls.of(() -> valid).requireName("*.app.test")));
+        assertThat(warnings.only()).contains("requireName", "requireClientCertificates(true)");
+        assertThat(connect(port).inline("PING")).isEqualTo(PONG);
+    }
+
+    private static Tls issue(TestAuthority authority, Path directory, String name) throws Exception {
+        Path files = directory.resolve(name);
+        authority.issue(files, name, name, Duration.ofDays(1));
+        TestAuthority.trust(files, authority);
+        return TestAuthority.tls(files);
+    }
+
+    @Test
+    void anUnresolvedPlaceholderIsNotAPassword(@TempDir Path directory) throws IOException {
+        assertThatThrownBy(() -> builder().password("${REDIS_PASSWORD}"))
+                .hasMessageContaining("unresolved placeholder");
+        assertThatThrownBy(() -> builder().user("app", "on >$(APP_PASSWORD) +@all"))
+                .hasMessageContainingAll("rule 2", "unresolved placeholder");
+        Path users = Files.writeString(directory.resolve("users.acl"), "user app on >${APP_PASSWORD} +@all\n");
+        assertThatThrownBy(() -> start(builder().aclFile(users))).hasMessageContaining("unresolved placeholder");
     }
 
     @Test

@@ -114,7 +114,6 @@ final class DemoOptions {
     @Option(
             names = "--password",
             paramLabel = "SECRET",
-            defaultValue = "${env:ELASTICKV_PASSWORD}",
             description = "The password that Redis clients must send with AUTH. Default: the environment variable "
                     + "ELASTICKV_PASSWORD, or no password")
     private @Nullable String password;
@@ -233,7 +232,8 @@ final class DemoOptions {
 
     @Nullable
     String password() {
-        return password;
+        // A picocli default value would expand a placeholder in the variable, which could remove the password.
+        return password != null ? password : System.getenv("ELASTICKV_PASSWORD");
     }
 
     /** Applies the password, ACL and TLS options to a Redis adapter's builder. */

@@ -3,6 +3,7 @@ package io.elastickv.samples;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.Tls;
 import java.nio.file.Path;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
@@ -13,9 +14,9 @@ final class SecurityOptions {
             names = "--secret",
             paramLabel = "SECRET",
             scope = ScopeType.INHERIT,
-            defaultValue = "${env:ELASTICKV_SHARED_SECRET}",
             description = "A shared secret that encrypts traffic between nodes. Only nodes with the same secret can"
-                    + " connect. Default: the environment variable ELASTICKV_SHARED_SECRET, or no secret")
+                    + " connect. Default: the environment variable ELASTICKV_SHARED_SECRET or"
+                    + " ELASTICKV_SHAREDSECRET, or no secret")
     private @Nullable String secret;
 
     @Option(
@@ -44,7 +45,19 @@ final class SecurityOptions {
         if (name != null) {
             throw new IllegalArgumentException("--tls-name needs --tls");
         }
-        return secret == null ? builder : builder.sharedSecret(secret);
+        String chosen = secret(System.getenv());
+        return chosen == null ? builder : builder.sharedSecret(chosen);
+    }
+
+    /**
+     * Returns the secret from the command line or the environment. ELASTICKV_SHAREDSECRET is the spelling that Spring
+     * Boot prefers. A picocli default value is not used, because picocli would expand {@code $} in the secret.
+     */
+    @Nullable
+    String secret(Map<String, String> environment) {
+        return secret != null
+                ? secret
+                : environment.getOrDefault("ELASTICKV_SHARED_SECRET", environment.get("ELASTICKV_SHAREDSECRET"));
     }
 
     static Tls tls(Path directory) {

@@ -62,7 +62,11 @@ final class JarProcess implements AutoCloseable {
                 .redirectError(err.toFile());
         builder.environment()
                 .keySet()
-                .removeAll(List.of("ELASTICKV_PASSWORD", "ELASTICKV_SHARED_SECRET", "JAVA_TOOL_OPTIONS"));
+                .removeAll(List.of(
+                        "ELASTICKV_PASSWORD",
+                        "ELASTICKV_SHARED_SECRET",
+                        "ELASTICKV_SHAREDSECRET",
+                        "JAVA_TOOL_OPTIONS"));
         return new JarProcess(builder.start(), out, err);
     }
 

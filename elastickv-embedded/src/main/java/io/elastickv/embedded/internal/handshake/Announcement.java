@@ -14,18 +14,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What each end of a connection says first, in plain text. Later versions may only add fields at the end, so that any
- * two can tell each other why they do not fit.
+ * The first message that each end of a connection sends, in plain text. Later versions may only append fields, so that
+ * any two versions can report why they are incompatible.
  *
  * <pre>
  * "ekvh" | length of the rest u16 | understood u16 | active u16 | encryption u8 | node | host
- *   | length of the IP address u8 | IP address | port u16          (texts: u16 length, modified UTF-8)
+ *   | length of the IP address u8 | IP address | port u16        (strings: u16 length, modified UTF-8)
  * </pre>
  *
- * @param understood the latest cluster version that the node understands
- * @param active the version of its cluster, as far as it knows
- * @param host its host as it was configured
- * @param address where it is to be reached
+ * @param understood the newest cluster version that the node supports
+ * @param active the active cluster version, as far as the node knows
+ * @param encryption whether the node uses TLS
+ * @param node the node's name
+ * @param host the node's configured host
+ * @param address the address at which the node can be reached
  */
 public record Announcement(
         int understood, int active, Encryption encryption, String node, String host, InetSocketAddress address) {
@@ -34,7 +36,7 @@ public record Announcement(
     private static final List<Encryption> ENCRYPTIONS =
             List.of(Encryption.NONE, Encryption.OPTIONAL, Encryption.REQUIRED);
 
-    /** What a node does about TLS. */
+    /** Whether a node has no TLS, has TLS but also accepts plain text, or requires TLS. */
     public enum Encryption {
         NONE,
         OPTIONAL,
@@ -45,7 +47,7 @@ public record Announcement(
         }
     }
 
-    /** Stands for a node of the first release, which announces nothing. */
+    /** Returns a substitute announcement for a node of the first release, which sends none. */
     static Announcement ofFirstRelease(InetSocketAddress address) {
         return new Announcement(
                 ClusterVersion.FIRST,
@@ -56,7 +58,7 @@ public record Announcement(
                 address);
     }
 
-    /** Why the two cannot talk, in the same words on both sides; null if they can. */
+    /** Returns the reason why the two nodes cannot communicate, or null if they are compatible. */
     @Nullable
     String conflictWith(Announcement other) {
         String own = objectionTo(other);
@@ -75,7 +77,7 @@ public record Announcement(
         }
         if (other.understood < understood - 1) {
             return older + " and node " + node + " on " + ClusterVersion.describe(understood)
-                    + ", more than one apart: first bring all nodes to "
+                    + "; the versions are more than one apart: first bring all nodes to "
                     + ClusterVersion.describe(other.understood + 1);
         }
         return null;
@@ -91,7 +93,7 @@ public record Announcement(
                 out -> out.putInt(MAGIC).putShort(fields.length).putRaw(fields));
     }
 
-    /** Reads what follows the magic number. */
+    /** Reads an announcement whose magic number has already been consumed. */
     static Announcement read(DataInputStream stream) throws IOException {
         byte[] fields = new byte[stream.readUnsignedShort()];
         stream.readFully(fields);

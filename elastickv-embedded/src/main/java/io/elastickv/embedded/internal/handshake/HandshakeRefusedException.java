@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.handshake;
 
 import java.io.IOException;
 
-/** One end of a connection does not accept the other; trying again at once is of no use. */
+/** Thrown when one end of a connection rejects the other. An immediate retry would fail in the same way. */
 public final class HandshakeRefusedException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -29,21 +29,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens and accepts the connections of a node. Both ends send an {@link Announcement}. If both have TLS its handshake
- * follows, and then each sends a text with its objection to the other's certificate, empty if it has none.
+ * Opens and accepts a node's connections. Both ends first send an {@link Announcement}. If both ends use TLS, the TLS
+ * handshake follows. Each end then sends a string with its reason for rejecting the other end's certificate, or an
+ * empty string if it accepts the certificate.
  *
- * <p>A refusal ends only the connection: nobody who is not authenticated can stop a node. Thread-safe; the methods
- * block.
+ * <p>A rejection closes only the connection, so an unauthenticated peer cannot stop a node. This class is thread-safe,
+ * and its methods block.
  */
 public final class Handshakes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Handshakes.class);
 
-    /** "bela": JGroups' cookie, with which the first release begins. */
+    /** The JGroups cookie "bela", which a node of the first release sends at the start of a connection. */
     private static final int FIRST_RELEASE_MAGIC = 0x62656c61;
 
     private static final int ANNOUNCEMENT_MILLIS = 2_000;
 
-    /** The first signatures of a JVM take seconds on a fraction of a processor. */
+    /**
+     * The read timeout of the TLS handshake. A new JVM with a small CPU quota needs seconds for its first signatures.
+     */
     private static final int TLS_MILLIS = 10_000;
 
     private final Supplier<Announcement> self;
@@ -53,14 +56,18 @@ public final class Handshakes implements AutoCloseable {
     private final Set<Socket> opening = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    /** @param policy null for plain text */
+    /**
+     * Creates the handshake logic of one node.
+     *
+     * @param policy the TLS settings, or null for plain text
+     */
     public Handshakes(Supplier<Announcement> self, @Nullable TlsPolicy policy, int connectMillis) {
         this.self = self;
         this.policy = policy;
         this.connectMillis = connectMillis;
     }
 
-    /** Connects to whoever listens there. */
+    /** Connects to an address and performs the handshake with the node that listens there. */
     public PeerSocket connect(InetSocketAddress to) throws IOException {
         Announcement own = self.get();
         try {
@@ -71,7 +78,12 @@ public final class Handshakes implements AutoCloseable {
                 throw e;
             }
             String conflict = own.conflictWith(peer);
-            refuseIf(conflict == null ? null : "it hangs up, as the first release does; " + conflict, peer);
+            refuseIf(
+                    conflict == null
+                            ? null
+                            : "the peer closed the connection without a reply. Either the peer is stopping,"
+                                    + " or it runs the first release: " + conflict,
+                    peer);
             return open(to, socket -> plain(socket, peer));
         }
     }
@@ -106,12 +118,14 @@ public final class Handshakes implements AutoCloseable {
         socket.setSoTimeout(ANNOUNCEMENT_MILLIS);
     }
 
-    /** The first release does that, as it knows no announcements. */
+    /**
+     * The peer closed the connection without a reply. The first release does so because it does not know announcements.
+     */
     private static final class HungUpException extends IOException {
         private static final long serialVersionUID = 1L;
 
         HungUpException(IOException cause) {
-            super("the peer has closed the connection without a word", cause);
+            super("the peer closed the connection without a reply", cause);
         }
     }
 
@@ -120,7 +134,7 @@ public final class Handshakes implements AutoCloseable {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         try {
             if (in.readInt() != Announcement.MAGIC) {
-                throw new IOException("no node listens there");
+                throw new IOException("the process at this address is not an Elastickv node");
             }
         } catch (EOFException | SocketException e) {
             throw new HungUpException(e);
@@ -128,7 +142,7 @@ public final class Handshakes implements AutoCloseable {
         return Announcement.read(in);
     }
 
-    /** Answers whoever has connected. The caller closes the socket if this fails. */
+    /** Performs the handshake on an accepted connection. The caller must close the socket if this method throws. */
     public PeerSocket accept(Socket socket) throws IOException {
         prepare(socket);
         Announcement own = self.get();
@@ -141,14 +155,18 @@ public final class Handshakes implements AutoCloseable {
             return new PeerSocket(socket, peer, new SequenceInputStream(again, in), socket.getOutputStream(), null);
         }
         if (magic != Announcement.MAGIC) {
-            throw new IOException("it is no node");
+            throw new IOException("the peer is not an Elastickv node");
         }
         Announcement peer = Announcement.read(in);
         socket.getOutputStream().write(own.encode());
         return agree(socket, own, peer, null);
     }
 
-    /** @param dialed null at the end that has accepted */
+    /**
+     * Checks that the nodes are compatible, and starts TLS if both nodes use it.
+     *
+     * @param dialed the address that this node connected to, or null if this node accepted the connection
+     */
     private PeerSocket agree(Socket socket, Announcement own, Announcement peer, @Nullable InetSocketAddress dialed)
             throws IOException {
         refuseIf(own.conflictWith(peer), peer);
@@ -180,7 +198,7 @@ public final class Handshakes implements AutoCloseable {
             new DataOutputStream(streams.output()).writeUTF(objection == null ? "" : objection);
             String answer = new DataInputStream(streams.input()).readUTF();
             refuseIf(objection, peer);
-            refuseIf(answer.isEmpty() ? null : "it refuses this node, as " + answer, peer);
+            refuseIf(answer.isEmpty() ? null : "it refuses this node because " + answer, peer);
         } catch (SSLException e) {
             HandshakeRefusedException refusal = refusal(peer, PeerCertificates.explain(e, session));
             drain(socket);
@@ -189,7 +207,10 @@ public final class Handshakes implements AutoCloseable {
         return new PeerSocket(socket, peer, streams.input(), streams.output(), session);
     }
 
-    /** A socket that is closed with unread bytes is reset, and the peer might never see the alert. */
+    /**
+     * Discards the remaining input. Closing a socket with unread data resets the connection, and the peer might then
+     * miss the TLS alert.
+     */
     private static void drain(Socket socket) {
         try {
             socket.shutdownOutput();
@@ -210,12 +231,12 @@ public final class Handshakes implements AutoCloseable {
         return refusals.add(self.get().node(), peer, why);
     }
 
-    /** Which connections were refused lately, by either end, and why. */
+    /** Returns the reasons for the connections that either end rejected recently. */
     public List<String> refusals() {
         return refusals.recent();
     }
 
-    /** Frees the threads that are opening connections. */
+    /** Aborts the connection attempts in progress, which unblocks their threads. */
     @Override
     public void close() {
         closed = true;

@@ -9,9 +9,10 @@ import java.net.Socket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection whose handshake has succeeded. The streams are not buffered, and decrypt and encrypt if there is TLS.
+ * A connection whose handshake has succeeded. The streams are unbuffered. They decrypt and encrypt the data if the
+ * connection uses TLS.
  *
- * @param tls null for plain text
+ * @param tls the TLS session, or null for plain text
  */
 public record PeerSocket(
         Socket socket,

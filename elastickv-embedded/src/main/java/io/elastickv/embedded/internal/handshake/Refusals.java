@@ -8,14 +8,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the refused connections of a node, each reason twice a minute at most, and keeps them for its errors.
- * Thread-safe.
+ * Logs a node's rejected connections, and keeps the recent reasons for use in exception messages. Each reason is logged
+ * at most once in 30 seconds. Thread-safe.
  */
 final class Refusals {
     private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
     private static final long KEEP_NANOS = 30_000_000_000L;
 
-    // Much of a reason is what an unauthenticated peer has said: it must neither flood nor forge the log.
+    // A reason contains text from an unauthenticated peer. These limits keep such a peer from flooding the log.
     private static final int MAX_KEPT = 16;
     private static final int MAX_LENGTH = 600;
 

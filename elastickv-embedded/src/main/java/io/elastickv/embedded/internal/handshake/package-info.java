@@ -1,4 +1,7 @@
-/** How each connection between nodes begins: who is there, whether the versions fit, and TLS (ADR 0026). */
+/**
+ * The handshake at the start of each connection between nodes. The nodes identify themselves, check that their versions
+ * are compatible, and start TLS (ADR 0026).
+ */
 @NullMarked
 package io.elastickv.embedded.internal.handshake;
 

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.tls;
 
+import io.elastickv.api.internal.Placeholders;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,11 +18,11 @@ import javax.net.ssl.TrustManagerFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes TLS contexts of keys and certificates. */
+/** Creates TLS contexts from keys and certificates. */
 public final class Contexts {
     private static final Logger LOG = LoggerFactory.getLogger(Contexts.class);
 
-    /** Of a key store that is only in memory. */
+    /** The password of the key store that exists only in memory. */
     private static final String PASSWORD = "unused";
 
     private Contexts() {}
@@ -38,17 +39,17 @@ public final class Contexts {
     }
 
     private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
-        KeyStore store = KeyStore.getInstance("JKS"); // PKCS12 would spend time on stretching the password
+        KeyStore store = KeyStore.getInstance("JKS"); // PKCS12 would waste time on key stretching.
         store.load(null, null);
         return store;
     }
 
-    /** Of PKCS12 or JKS files. */
+    /** Creates a context from a key store and a trust store in PKCS12 or JKS format. */
     public static SSLContext ofStores(Path keyStore, String password, Path trustStore, String trustPassword)
             throws GeneralSecurityException, IOException {
         KeyStore authorities = load(trustStore, trustPassword);
         if (authorities.size() == 0) {
-            throw new IOException(trustStore + " has no certificate that Java trusts: add it with keytool -importcert");
+            throw new IOException(trustStore + " contains no trusted certificate; add one with keytool -importcert");
         }
         return of(load(keyStore, password), password, authorities);
     }
@@ -57,14 +58,17 @@ public final class Contexts {
         try {
             return KeyStore.getInstance(file.toFile(), password.toCharArray());
         } catch (IOException | GeneralSecurityException e) {
-            throw new IOException(file + " does not open as PKCS12 or JKS with this password: " + e.getMessage(), e);
+            // A placeholder is the likely cause. The check comes last, because a password that opens the file is right.
+            Placeholders.requireResolved("the password of " + file, password);
+            throw new IOException(
+                    file + " cannot be opened as a PKCS12 or JKS file with the given password: " + e.getMessage(), e);
         }
     }
 
     private static SSLContext of(KeyStore keys, String password, KeyStore authorities) throws GeneralSecurityException {
         String invalid = PeerCertificates.outOfDate(ownCertificate(keys));
         if (invalid != null) {
-            LOG.warn("peers will refuse this node: {}", invalid);
+            LOG.warn("Other nodes will reject this node: {}", invalid);
         }
         KeyManagerFactory own = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         own.init(keys, password.toCharArray());

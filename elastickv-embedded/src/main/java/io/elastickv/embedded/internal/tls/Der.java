@@ -4,7 +4,9 @@ import java.io.ByteArrayOutputStream;
 import java.security.PublicKey;
 import java.util.Arrays;
 
-/** As much of ASN.1's encoding rules as is needed where the JDK has no public class: to wrap a key, and to sign one. */
+/**
+ * A minimal ASN.1 DER encoder. The JDK has no public API for wrapping a key in PKCS#8 or for creating a certificate.
+ */
 final class Der {
     static final int INTEGER = 0x02;
     static final int BIT_STRING = 0x03;
@@ -14,7 +16,7 @@ final class Der {
 
     private Der() {}
 
-    /** A value of less than 64 KiB. */
+    /** Encodes a value whose contents are shorter than 64 KiB. */
     static byte[] of(int tag, byte[]... contents) {
         int length = Arrays.stream(contents).mapToInt(part -> part.length).sum();
         ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -30,7 +32,7 @@ final class Der {
         return out.toByteArray();
     }
 
-    /** The AlgorithmIdentifier with which the encoding of a public key begins. */
+    /** Returns the AlgorithmIdentifier at the start of a public key's encoding. */
     static byte[] algorithmOf(PublicKey key) {
         byte[] encoded = key.getEncoded();
         int start = 2 + (encoded[1] < 0 ? encoded[1] & 0x7f : 0);

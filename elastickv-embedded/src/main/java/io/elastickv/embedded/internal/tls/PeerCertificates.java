@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether a trusted certificate is that of the peer, and says in words why one is refused. */
+/** Checks that a trusted certificate belongs to the expected peer, and explains why a certificate is rejected. */
 public final class PeerCertificates {
     private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
@@ -25,38 +25,48 @@ public final class PeerCertificates {
     private PeerCertificates() {}
 
     /**
-     * Why the peer of a session is refused; null if it is not. May ask the name service.
+     * Returns the reason for rejecting the peer of a session, or null if the peer is accepted. This method may block on
+     * a DNS lookup.
      *
-     * @param host what the peer says its host is
-     * @param address where it is reached
+     * @param host the host name that the peer announced
+     * @param address the IP address at which the peer is reached
      */
     public static @Nullable String objection(
             TlsSession session, @Nullable String requiredName, String host, InetAddress address) throws IOException {
         X509Certificate peer = session.peerCertificate();
-        // The JDK does not look at the dates of a certificate that is trusted itself.
+        // The JDK does not check the validity period of a certificate that is itself in the trust store.
         String outOfDate = outOfDate(peer);
         if (outOfDate != null) {
             return outOfDate;
         }
-        Set<String> names = names(peer, DNS_NAME);
         if (requiredName != null) {
-            boolean named = names.stream().anyMatch(name -> matches(requiredName, name));
-            return named ? null : describe(peer) + " names " + names + ", but " + requiredName + " is required";
+            return missingName(peer, requiredName);
         }
         if (hasSameNames(peer, session.ownCertificate()) || namesHost(peer, host, address)) {
             return null;
         }
+        Set<String> names = names(peer, DNS_NAME);
         names.addAll(names(peer, IP_ADDRESS));
         return describe(peer) + " names " + names + ", not the host " + host + " at " + address.getHostAddress()
-                + ": issue it for that host, give all nodes the same certificate, or use Tls.requireName";
+                + "; issue a certificate for that host, give all nodes the same certificate, or use Tls.requireName";
     }
 
-    /** A certificate for the whole cluster, or its successor. */
+    /**
+     * Returns whether the peer has this node's subject and names, which marks a certificate that the whole cluster
+     * shares. A renewed certificate also matches.
+     */
     private static boolean hasSameNames(X509Certificate peer, @Nullable X509Certificate own) throws IOException {
         return own != null
                 && own.getSubjectX500Principal().equals(peer.getSubjectX500Principal())
                 && names(own, DNS_NAME).equals(names(peer, DNS_NAME))
                 && names(own, IP_ADDRESS).equals(names(peer, IP_ADDRESS));
+    }
+
+    /** Returns a message if the certificate does not contain the required DNS name, and null otherwise. */
+    static @Nullable String missingName(X509Certificate peer, String requiredName) throws IOException {
+        Set<String> names = names(peer, DNS_NAME);
+        boolean named = names.stream().anyMatch(name -> matches(requiredName, name));
+        return named ? null : describe(peer) + " names " + names + ", but " + requiredName + " is required";
     }
 
     private static boolean namesHost(X509Certificate peer, String host, InetAddress address) throws IOException {
@@ -72,7 +82,7 @@ public final class PeerCertificates {
         }
     }
 
-    /** As in RFC 6125: a star stands for the first label. */
+    /** Returns whether a name matches a pattern. As in RFC 6125, a leading {@code *} matches exactly one label. */
     static boolean matches(String pattern, String name) {
         int dot = name.indexOf('.');
         return pattern.equalsIgnoreCase(name) || (dot > 0 && pattern.equalsIgnoreCase("*" + name.substring(dot)));
@@ -90,7 +100,7 @@ public final class PeerCertificates {
         }
     }
 
-    /** Null if it is valid now. */
+    /** Returns a message if the certificate has expired or is not valid yet, and null otherwise. */
     static @Nullable String outOfDate(X509Certificate certificate) {
         Instant from = certificate.getNotBefore().toInstant();
         Instant until = certificate.getNotAfter().toInstant();
@@ -101,7 +111,9 @@ public final class PeerCertificates {
         return now.isBefore(from) ? describe(certificate) + " is valid only from " + from + ": check the clocks" : null;
     }
 
-    /** Why the handshake of a session failed. A peer that refuses sends no more than an alert. */
+    /**
+     * Returns an explanation of a failed handshake. If the peer rejected this node, only the peer's TLS alert is known.
+     */
     public static String explain(SSLException failure, TlsSession session) {
         X509Certificate own = session.ownCertificate();
         Throwable root = failure;
@@ -119,7 +131,7 @@ public final class PeerCertificates {
             return "on this node " + outOfDate;
         }
         return (refusedHere ? "its certificate is not trusted" : "the TLS handshake failed") + detail
-                + ": both need the same shared secret, or valid certificates for client and server use"
+                + "; both nodes need the same shared secret, or valid certificates for client and server use"
                 + " from an authority that the other trusts";
     }
 

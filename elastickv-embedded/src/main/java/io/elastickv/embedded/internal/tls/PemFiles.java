@@ -15,27 +15,64 @@ import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
+import javax.security.auth.x500.X500Principal;
 
-/** Reads keys and certificates as OpenSSL and cert-manager write them. Text around the blocks is ignored. */
+/**
+ * Reads keys and certificates in the PEM format that OpenSSL and cert-manager write. Text outside the PEM blocks is
+ * ignored.
+ */
 public final class PemFiles {
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
 
+    private record EncodedKey(String label, byte[] bytes) {}
+
     private PemFiles() {}
 
-    /** The three may be one file. */
+    /**
+     * Creates a context from PEM files. The three paths may refer to the same file. The node's certificate is
+     * identified by its private key, so the chain may be in any order.
+     */
     public static SSLContext context(Path certificate, Path privateKey, Path authorities)
             throws GeneralSecurityException, IOException {
-        List<X509Certificate> chain = certificates(certificate);
-        return Contexts.of(privateKey(privateKey, chain.get(0).getPublicKey()), chain, certificates(authorities));
+        List<X509Certificate> candidates = certificates(certificate);
+        EncodedKey encoded = privateKey(privateKey);
+        for (X509Certificate own : candidates) {
+            PrivateKey key;
+            try {
+                key = matching(encoded.label(), encoded.bytes(), own.getPublicKey());
+            } catch (GeneralSecurityException | IllegalArgumentException e) {
+                continue; // The key may belong to a later certificate.
+            }
+            return Contexts.of(key, chainOf(own, candidates), certificates(authorities));
+        }
+        throw new IOException(privateKey + " does not have the key of the certificate: the key is corrupt or matches no"
+                + " certificate in " + certificate);
+    }
+
+    /** Sorts the certificates as TLS requires: the node's own first, then each issuer in turn, then any others. */
+    private static List<X509Certificate> chainOf(X509Certificate own, List<X509Certificate> certificates) {
+        Set<X509Certificate> chain = new LinkedHashSet<>();
+        Optional<X509Certificate> next = Optional.of(own);
+        while (next.isPresent() && chain.add(next.get())) {
+            X500Principal issuer = next.get().getIssuerX500Principal();
+            next = certificates.stream()
+                    .filter(other -> other.getSubjectX500Principal().equals(issuer))
+                    .findFirst();
+        }
+        chain.addAll(certificates);
+        return List.copyOf(chain);
     }
 
     private static Matcher blocks(Path file) throws IOException {
-        // Without its zeros UTF-16, which PowerShell writes, is ASCII.
+        // PowerShell writes UTF-16. Removing the zero bytes turns such a file into ASCII.
         return BLOCK.matcher(Files.readString(file, ISO_8859_1).replace("\0", ""));
     }
 
@@ -52,32 +89,33 @@ public final class PemFiles {
             }
         }
         if (found.isEmpty()) {
-            throw new IOException(file + " has no whole block that begins with -----BEGIN CERTIFICATE-----");
+            throw new IOException(file + " contains no complete -----BEGIN CERTIFICATE----- block");
         }
         return found;
     }
 
-    private static PrivateKey privateKey(Path file, PublicKey certified) throws IOException {
+    private static EncodedKey privateKey(Path file) throws IOException {
         Matcher block = blocks(file);
         while (block.find()) {
             if (!block.group(1).endsWith("PRIVATE KEY")) {
                 continue;
             }
             if (block.group().contains("ENCRYPTED")) {
-                throw new IOException(file + " has an encrypted key: decrypt it with openssl pkey, or use a key store");
+                throw new IOException(
+                        file + " contains an encrypted key; decrypt the key with openssl pkey, or use a key store");
             }
             try {
-                return matching(block.group(1), Base64.getMimeDecoder().decode(block.group(2)), certified);
-            } catch (GeneralSecurityException | IllegalArgumentException e) {
-                throw new IOException(file + " does not have the key of the certificate: " + e.getMessage(), e);
+                return new EncodedKey(block.group(1), Base64.getMimeDecoder().decode(block.group(2)));
+            } catch (IllegalArgumentException e) {
+                throw new IOException(file + " contains a corrupt key: " + e.getMessage(), e);
             }
         }
-        throw new IOException(file + " has no whole block that begins with -----BEGIN PRIVATE KEY-----");
+        throw new IOException(file + " contains no complete -----BEGIN PRIVATE KEY----- block");
     }
 
     private static PrivateKey matching(String label, byte[] encoded, PublicKey certified)
             throws GeneralSecurityException {
-        // The JDK reads only PKCS#8, which is an "RSA PRIVATE KEY" or "EC PRIVATE KEY" with its algorithm before it.
+        // The JDK reads only PKCS#8, which wraps an "RSA PRIVATE KEY" or "EC PRIVATE KEY" together with its algorithm.
         byte[] pkcs8 = label.equals("PRIVATE KEY")
                 ? encoded
                 : Der.of(
@@ -87,7 +125,7 @@ public final class PemFiles {
                         Der.of(Der.OCTET_STRING, encoded));
         PrivateKey key =
                 KeyFactory.getInstance(certified.getAlgorithm()).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
-        // During a rotation one file is new before the other.
+        // Check that the key and the certificate are a pair. During a rotation, one file is replaced before the other.
         Signature signature = Signature.getInstance(
                 switch (key.getAlgorithm()) {
                     case "RSA", "RSASSA-PSS" -> "SHA256withRSA";

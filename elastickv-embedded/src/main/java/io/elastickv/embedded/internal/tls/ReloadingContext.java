@@ -15,11 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A context that follows its files. It compares their contents, since a mounted secret is replaced by way of links and
- * may keep its time. While they cannot be used the last good context stays. Thread-safe.
+ * Supplies a TLS context and reloads it when its files change. The files' contents are compared, because a mounted
+ * Kubernetes Secret is replaced through symbolic links and may keep its modification time. While the files are
+ * unusable, the last valid context stays in use. Thread-safe.
  */
 public final class ReloadingContext implements Supplier<SSLContext> {
-    /** Makes a context of the files. */
+    /** Creates a context from the files. */
     public interface Loader {
         SSLContext load() throws GeneralSecurityException, IOException;
     }
@@ -36,7 +37,11 @@ public final class ReloadingContext implements Supplier<SSLContext> {
     private long checkedNanos;
     private @Nullable String problem;
 
-    /** @throws IllegalArgumentException if the files cannot be used now */
+    /**
+     * Loads the initial context.
+     *
+     * @throws IllegalArgumentException if the files are missing or invalid
+     */
     public ReloadingContext(List<Path> files, Loader loader, LongSupplier nanos) {
         this.files = files;
         this.loader = loader;
@@ -65,13 +70,15 @@ public final class ReloadingContext implements Supplier<SSLContext> {
             if (!Arrays.equals(digest, loadedDigest)) {
                 context = loader.load();
                 loadedDigest = digest;
-                LOG.info("new connections use the changed TLS files {}", files);
+                LOG.info("Reloaded the TLS files {} for new connections", files);
             }
             problem = null;
         } catch (GeneralSecurityException | IOException | RuntimeException e) {
             if (!e.toString().equals(problem)) {
                 problem = e.toString();
-                LOG.warn("the TLS files have changed and cannot be used, so the former ones stay: {}", e.getMessage());
+                LOG.warn(
+                        "The changed TLS files are unusable, so the previous certificates stay in use: {}",
+                        e.getMessage());
             }
         }
     }
@@ -80,10 +87,10 @@ public final class ReloadingContext implements Supplier<SSLContext> {
         MessageDigest digest = MessageDigest.getInstance("SHA-256");
         for (Path file : files) {
             if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
-                throw new IOException(file.toAbsolutePath() + " is missing, or no file that this process may read");
+                throw new IOException(file.toAbsolutePath() + " is missing or is not a readable file");
             }
             if (Files.size(file) > MAX_FILE_BYTES) {
-                throw new IOException(file + " has more than 4 MiB: it is no key or certificate");
+                throw new IOException(file + " is larger than 4 MiB, which is too large for a key or certificate");
             }
             digest.update(Files.readAllBytes(file));
         }

@@ -20,9 +20,9 @@ import javax.net.ssl.SSLContext;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * TLS for nodes that have only a secret in common. The JDK has no pre-shared keys, so each node derives the same key
- * pair and self-signed certificate from the secret, and trusts that alone (ADR 0026). Every constant here is part of
- * the protocol.
+ * Provides TLS for nodes that share only a secret. The JDK does not support pre-shared keys, so every node derives the
+ * same key pair and self-signed certificate from the secret, and trusts only that certificate (ADR 0026). Every
+ * constant in this class is part of the protocol and must not change.
  */
 public final class SharedSecret {
     private static final X500Principal SUBJECT = new X500Principal("CN=Elastickv shared secret");
@@ -33,7 +33,7 @@ public final class SharedSecret {
 
     private SharedSecret() {}
 
-    /** Proves the first secret to peers, and accepts all of them. */
+    /** Creates a context that authenticates with the first secret, and accepts peers that have any of the secrets. */
     public static SSLContext context(List<String> secrets) {
         try {
             KeyPair own = keys(secrets.get(0));
@@ -55,7 +55,8 @@ public final class SharedSecret {
                 .generateSecret(
                         new PBEKeySpec(secret.toCharArray(), SUBJECT.getName().getBytes(UTF_8), ITERATIONS, KEY_BITS))
                 .getEncoded();
-        // The JDK computes a public key only for a private one that it has drawn itself.
+        // The JDK computes a public key only for a private key that it generates, so supply the seed as its random
+        // bytes.
         KeyPairGenerator generator = KeyPairGenerator.getInstance(ALGORITHM, "SunEC");
         generator.initialize(NamedParameterSpec.ED25519, new SecureRandom() {
             @Override
@@ -66,12 +67,14 @@ public final class SharedSecret {
         KeyPair keys = generator.generateKeyPair();
         if (!(keys.getPrivate() instanceof EdECPrivateKey key)
                 || !Arrays.equals(key.getBytes().orElse(null), seed)) {
-            throw new GeneralSecurityException("its generator does not take the key that it is given");
+            throw new GeneralSecurityException("the key pair generator did not use the supplied seed");
         }
         return keys;
     }
 
-    /** Ed25519 signs without randomness: all nodes get the same bytes. */
+    /**
+     * Creates the self-signed certificate. Ed25519 signatures are deterministic, so all nodes compute the same bytes.
+     */
     private static X509Certificate certificate(KeyPair keys) throws GeneralSecurityException {
         byte[] algorithm = Der.algorithmOf(keys.getPublic());
         byte[] always = Der.of(

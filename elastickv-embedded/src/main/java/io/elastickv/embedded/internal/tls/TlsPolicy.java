@@ -5,10 +5,11 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a node secures its connections.
+ * The TLS settings for the connections between nodes.
  *
- * @param contexts asked for each connection
- * @param requiredName what the certificates of all peers have to name; null if each has to name its own host
+ * @param contexts supplies the context, and is called for each connection
+ * @param requiredName the DNS name that every peer's certificate must contain, or null if a certificate must name the
+ *     peer's host
  * @param allowsPlainText whether peers without TLS are accepted
  */
 public record TlsPolicy(

@@ -12,19 +12,20 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One end of a TLS 1.3 connection with certificates on both sides; does no I/O. One thread may read while another
- * writes.
+ * One end of a TLS 1.3 connection with mutual authentication. This class performs no I/O. One thread may decrypt while
+ * another thread encrypts.
  */
 public final class TlsSession {
-    /** The largest record that TLS allows, with its header. */
+    /** The size of the largest TLS record, including its header. */
     public static final int MAX_RECORD_BYTES = 5 + (16 << 10) + 2048;
 
     private final SSLEngine engine;
     private volatile @Nullable X509Certificate ownCertificate;
 
-    /** Begins the handshake. */
+    /** Creates the session and starts the handshake. */
     public TlsSession(SSLContext context, boolean client) throws SSLException {
-        // Without a host no session is resumed: each connection is checked against what is trusted now.
+        // An engine without a peer host never resumes a session, so each connection is checked against the current
+        // trust store.
         engine = context.createSSLEngine();
         engine.setUseClientMode(client);
         engine.setNeedClientAuth(true);
@@ -32,22 +33,28 @@ public final class TlsSession {
         engine.beginHandshake();
     }
 
-    /** Encrypts all of {@code plain}, for which {@code records} has room, with {@link #MAX_RECORD_BYTES} to spare. */
+    /**
+     * Encrypts all of {@code plain}. The buffer {@code records} must have room for the result plus
+     * {@link #MAX_RECORD_BYTES}.
+     */
     public void encrypt(ByteBuffer plain, ByteBuffer records) throws SSLException {
         while (plain.hasRemaining()) {
             encryptRecord(plain, records);
         }
     }
 
-    /** Makes one record: of what the protocol has to say, or else of {@code plain}. */
+    /**
+     * Produces one record, which contains a pending protocol message if there is one, and data from {@code plain}
+     * otherwise.
+     */
     void encryptRecord(ByteBuffer plain, ByteBuffer records) throws SSLException {
         SSLEngineResult result = engine.wrap(plain, records);
         if (!runTasks(result) && result.bytesProduced() == 0 && plain.hasRemaining()) {
-            throw new SSLException("nothing can be encrypted: " + result.getStatus());
+            throw new SSLException("the TLS engine encrypted no data: " + result.getStatus());
         }
     }
 
-    /** Decrypts the whole records, and leaves the beginning of the next one. */
+    /** Decrypts all complete records, and leaves an incomplete last record in {@code records}. */
     public void decrypt(ByteBuffer records, ByteBuffer plain) throws SSLException {
         while (records.hasRemaining()) {
             SSLEngineResult result = engine.unwrap(records, plain);
@@ -55,7 +62,7 @@ public final class TlsSession {
                 return;
             }
             if (!runTasks(result) && result.bytesConsumed() == 0) {
-                throw new SSLException("nothing can be decrypted: " + result.getStatus());
+                throw new SSLException("the TLS engine decrypted no data: " + result.getStatus());
             }
         }
     }
@@ -72,7 +79,10 @@ public final class TlsSession {
         return true;
     }
 
-    /** The engine forgets it when the handshake fails, which is when it is asked for. */
+    /**
+     * Remembers this node's certificate for error messages, because the engine discards the certificate when a
+     * handshake fails.
+     */
     private void noteOwnCertificate(@Nullable SSLSession session) {
         Certificate[] chain = session == null ? null : session.getLocalCertificates();
         if (chain != null) {
@@ -84,7 +94,7 @@ public final class TlsSession {
         return engine.getHandshakeStatus();
     }
 
-    /** Null if none was sent. */
+    /** Returns the certificate that this node presented, or null if none was sent. */
     @Nullable
     X509Certificate ownCertificate() {
         noteOwnCertificate(engine.getSession());

@@ -9,9 +9,9 @@ import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLException;
 
 /**
- * A {@link TlsSession} on a blocking socket. Unlike an SSLSocket it reads no further than the present record, so an
- * event loop can take the connection over, and it never writes when it is closed, which would block on a peer that
- * stands still.
+ * Runs a {@link TlsSession} on a blocking socket. Unlike an {@code SSLSocket}, this class never reads beyond the
+ * current record, so an event loop can take over the connection. It also writes nothing when the connection closes,
+ * because that write would block if the peer is paused.
  */
 public final class TlsStreams {
     private static final int HEADER_BYTES = 5;
@@ -30,7 +30,7 @@ public final class TlsStreams {
         this.socketOut = socketOut;
     }
 
-    /** Runs the handshake to its end; if it fails, the peer is sent the alert. */
+    /** Completes the handshake. If the handshake fails, this method sends the TLS alert to the peer and throws. */
     public void handshake() throws IOException {
         ByteBuffer nothing = ByteBuffer.allocate(0);
         try {
@@ -55,7 +55,7 @@ public final class TlsStreams {
         socketIn.readFully(received.array(), 0, HEADER_BYTES);
         int length = received.clear().getChar(HEADER_BYTES - Character.BYTES);
         if (HEADER_BYTES + length > received.capacity()) {
-            throw new SSLException("a record claims to have " + length + " bytes");
+            throw new SSLException("a TLS record has the invalid length " + length);
         }
         socketIn.readFully(received.array(), HEADER_BYTES, length);
         try {
@@ -65,14 +65,16 @@ public final class TlsStreams {
         }
     }
 
-    /** Returns whether there was anything to write. */
+    /** Writes one record, and returns false if there was nothing to write. */
     private boolean writeRecord(ByteBuffer plain) throws IOException {
         session.encryptRecord(plain, encrypted.clear());
         socketOut.write(encrypted.array(), 0, encrypted.position());
         return encrypted.position() > 0;
     }
 
-    /** Throws {@link EOFException} at the end of the connection. */
+    /**
+     * Returns the decrypted input. Reading throws {@link java.io.EOFException} when the peer has closed the connection.
+     */
     public InputStream input() {
         return new InputStream() {
             @Override
@@ -96,7 +98,7 @@ public final class TlsStreams {
         return decrypted;
     }
 
-    /** Not buffered. */
+    /** Returns an unbuffered stream that encrypts its output. */
     public OutputStream output() {
         return new OutputStream() {
             @Override

@@ -1,4 +1,7 @@
-/** TLS between nodes, by the JDK's engine: where keys come from, whose certificate is accepted, and the records. */
+/**
+ * TLS between nodes, based on the JDK's {@code SSLEngine}. This package loads keys, checks the certificates of peers,
+ * and encrypts records.
+ */
 @NullMarked
 package io.elastickv.embedded.internal.tls;
 

@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.elastickv.embedded.Tls;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +18,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeEach;
@@ -71,6 +75,77 @@ final class TlsFilesTest {
         assertUsable();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"root middle leaf", "root leaf middle", "middle leaf", "leaf root middle"})
+    void aChainMayBeInAnyOrder(String order) throws Exception {
+        String newKey = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes ";
+        openssl("req -x509 -newkey rsa:2048 -nodes -subj /CN=root -keyout root.key -out root");
+        openssl(newKey + "-subj /CN=middle -CA root -CAkey root.key -keyout middle.key -out middle");
+        openssl(newKey + "-subj /CN=leaf -CA middle -CAkey middle.key -keyout tls.key -out leaf");
+        StringBuilder chain = new StringBuilder();
+        for (String name : order.split(" ")) {
+            chain.append(Files.readString(directory.resolve(name)));
+        }
+        Files.writeString(certificate, chain);
+        SSLContext context =
+                Tls.pem(certificate, key, directory.resolve("root")).get();
+
+        TlsSession client = new TlsSession(context, true);
+        TlsSession server = new TlsSession(context, false);
+        try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                Socket connected = new Socket(port.getInetAddress(), port.getLocalPort());
+                Socket accepted = port.accept()) {
+            FutureTask<TlsSession> serving = new FutureTask<>(() -> handshake(server, accepted));
+            new Thread(serving).start();
+            handshake(client, connected);
+            serving.get();
+        }
+        assertThat(client.peerCertificate().getSubjectX500Principal()).hasToString("CN=leaf");
+        assertThat(server.peerCertificate().getSubjectX500Principal()).hasToString("CN=leaf");
+    }
+
+    private static TlsSession handshake(TlsSession session, Socket socket) throws IOException {
+        socket.setSoTimeout(30_000);
+        new TlsStreams(session, socket.getInputStream(), socket.getOutputStream()).handshake();
+        return session;
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "${CLUSTER_SECRET}",
+                "${S}",
+                " ${app.cluster-secret}\n",
+                "${CLUSTER_SECRET:${OTHER}}",
+                "${vault://cluster/secret}",
+                "prefix-of-the-secret-${SUFFIX}",
+                "${CLUSTER_SHARED_SECRET",
+                "${{ secrets.CLUSTER }}",
+                "#{environment['SECRET']}",
+                "$(CLUSTER_SECRET)",
+                "{{ .Values.secret | quote }}",
+                "$CLUSTER_SHARED_SECRET",
+                "%CLUSTER_SHARED_SECRET%",
+                "@cluster.shared-secret@"
+            })
+    void anUnresolvedPlaceholderIsNotASecret(String text) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Tls.sharedSecret(text))
+                .withMessageContaining("unresolved placeholder")
+                .withMessageNotContaining(text.strip());
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Tls.sharedSecret("0123456789abcdef", text))
+                .withMessageContaining("unresolved placeholder");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"$uper-secret-password", "x7${9!k%Q}p@L#{2)(w$", "%k3Jq9ZpL2mX8vB4n%", "$2a$10$N9qo8uLOickgx2ZM"
+            })
+    void aSecretMayContainSpecialCharacters(String secret) {
+        assertThat(Tls.sharedSecret(secret).get()).isNotNull();
+    }
+
     @Test
     void aKeyStoreNeedsItsPassword() throws Exception {
         openssl("pkcs12 -export -in tls.crt -inkey tls.key -passout pass:right -out n.p12");
@@ -79,6 +154,9 @@ final class TlsFilesTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Tls.keyStore(store, "wrong"))
                 .withMessageContainingAll("n.p12", "password");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Tls.keyStore(store, "${STORE_PASSWORD}"))
+                .withMessageContainingAll("n.p12", "unresolved placeholder");
     }
 
     @Test

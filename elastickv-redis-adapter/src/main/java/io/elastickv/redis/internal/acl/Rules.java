@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.acl;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.api.internal.Placeholders;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -83,7 +84,7 @@ public final class Rules {
         String lower = rule.toLowerCase(Locale.ROOT);
         String rest = rule.substring(1);
         switch (rule.charAt(0)) {
-            case '>' -> addPassword(hashOf(rest));
+            case '>' -> addPassword(hashOf(Placeholders.requireResolved("password", rest)));
             case '#' -> addPassword(checkHash(rest));
             case '<' -> removePassword(hashOf(rest));
             case '!' -> removePassword(checkHash(rest));

@@ -108,7 +108,7 @@ public final class RedisServer implements Server, AutoCloseable {
         this.node = node;
         this.config = config;
         if (config.tls() != null) {
-            config.tls().newEngine(); // Detect a broken supplier at startup instead of at each connection.
+            config.tls().check();
         }
         this.handshakes = new Semaphore(Math.max(BACKLOG, config.maxClients()));
         this.store = node.asyncStore().withTimeout(config.timeout());

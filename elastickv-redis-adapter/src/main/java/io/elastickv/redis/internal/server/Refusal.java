@@ -12,6 +12,9 @@ enum Refusal {
             "its certificate has expired or is not valid yet", "Renew the certificate, or check the clocks."),
     UNTRUSTED_CERTIFICATE(
             "its certificate is not trusted", "Give the client a certificate from an authority that this node trusts."),
+    WRONG_NAME(
+            "its certificate does not contain the required name",
+            "Give the client a certificate with the DNS name that was passed to Tls.requireName."),
     BROKEN_OFF(
             "it broke off the TLS handshake",
             "Check that this node's certificate has not expired, names this host and is trusted by the client."),

@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.server;
 
+import io.elastickv.api.internal.PeerNameCheck;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -12,6 +13,7 @@ import java.security.cert.X509Certificate;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -42,6 +44,8 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
     private final RefusalLog refusals;
     private State state = State.SILENT;
     private String client = "";
+    /** The name requirement of this connection's context, if the context has one. */
+    private @Nullable PeerNameCheck nameCheck;
     /** The handshake timeout, which is non-null while the connection holds a permit of {@link #handshakes}. */
     private @Nullable Future<?> deadline;
 
@@ -94,7 +98,9 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
         }
         SslHandler tls;
         try {
-            tls = new SslHandler(settings.newEngine());
+            SSLContext context = settings.context();
+            nameCheck = context instanceof PeerNameCheck check ? check : null;
+            tls = new SslHandler(settings.newEngine(context));
         } catch (RuntimeException e) {
             refuse(Refusal.NO_CONTEXT, e.toString());
             ctx.close();
@@ -130,24 +136,39 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void admit(ChannelHandlerContext ctx) {
-        if (settings.clientCertificates()) {
-            // The JDK does not check the validity period if a session is resumed or if the certificate itself is in the
-            // trust store.
-            SSLEngine engine = ctx.pipeline().get(SslHandler.class).engine();
-            try {
-                ((X509Certificate) engine.getSession().getPeerCertificates()[0]).checkValidity();
-            } catch (CertificateException | SSLPeerUnverifiedException e) {
-                refuse(e);
-                // Defer the error, because the last handshake message may not have been written yet.
-                ctx.executor()
-                        .execute(() ->
-                                LingeringClose.sendErrorAndClose(ctx, "client refused: " + TlsFailures.refusal(e).why));
-                return;
-            }
+        Refusal refusal = settings.clientCertificates() ? checkCertificate(ctx) : null;
+        if (refusal != null) {
+            // Defer the error, because the last handshake message may not have been written yet.
+            ctx.executor().execute(() -> LingeringClose.sendErrorAndClose(ctx, "client refused: " + refusal.why));
+            return;
         }
         state = State.ADMITTED;
         releaseHandshakePermit();
         ctx.fireChannelActive();
+    }
+
+    /** Logs and returns the reason for rejecting the client's trusted certificate, or returns null to accept it. */
+    private @Nullable Refusal checkCertificate(ChannelHandlerContext ctx) {
+        SSLEngine engine = ctx.pipeline().get(SslHandler.class).engine();
+        X509Certificate certificate;
+        try {
+            certificate = (X509Certificate) engine.getSession().getPeerCertificates()[0];
+            // The JDK does not check the validity period if a session is resumed or if the certificate itself is in the
+            // trust store.
+            certificate.checkValidity();
+        } catch (CertificateException | SSLPeerUnverifiedException e) {
+            refuse(e);
+            return TlsFailures.refusal(e);
+        }
+        try {
+            if (nameCheck != null) {
+                nameCheck.checkName(certificate);
+            }
+            return null;
+        } catch (CertificateException e) {
+            refuse(Refusal.WRONG_NAME, TlsFailures.detail(e));
+            return Refusal.WRONG_NAME;
+        }
     }
 
     @Override

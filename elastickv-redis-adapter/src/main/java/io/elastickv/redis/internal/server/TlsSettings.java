@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.server;
 
+import io.elastickv.api.internal.PeerNameCheck;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
@@ -7,6 +8,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The TLS settings of a port.
@@ -19,13 +22,26 @@ public record TlsSettings(Supplier<SSLContext> contexts, boolean clientCertifica
 
     private static final Set<String> PROTOCOLS = Set.of("TLSv1.3", "TLSv1.2");
 
-    /**
-     * Creates a server-side engine for TLS 1.2 and 1.3. A version that the context or the JVM has disabled stays
-     * disabled. Exceptions from the supplier propagate to the caller.
-     */
-    SSLEngine newEngine() {
-        SSLEngine engine = Objects.requireNonNull(contexts.get(), "tls: the supplier gave null")
-                .createSSLEngine();
+    private static final Logger LOG = LoggerFactory.getLogger(TlsSettings.class);
+
+    /** Detects a broken supplier and an ineffective name requirement when the adapter starts. */
+    void check() {
+        SSLContext context = context();
+        newEngine(context);
+        if (context instanceof PeerNameCheck && !clientCertificates) {
+            LOG.warn("The Redis port does not ask clients for a certificate, so Tls.requireName does not restrict them."
+                    + " Call requireClientCertificates(true) to enforce the name.");
+        }
+    }
+
+    /** Returns the context for a new connection. Exceptions from the supplier propagate to the caller. */
+    SSLContext context() {
+        return Objects.requireNonNull(contexts.get(), "tls: the supplier gave null");
+    }
+
+    /** Creates a server-side engine for TLS 1.2 and 1.3, except for a version that the context or the JVM disables. */
+    SSLEngine newEngine(SSLContext context) {
+        SSLEngine engine = context.createSSLEngine();
         engine.setUseClientMode(false);
         engine.setEnabledProtocols(Stream.of(engine.getEnabledProtocols())
                 .filter(PROTOCOLS::contains)
