@@ -22,10 +22,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node is started with: the builder's fields, checked.
+ * The validated settings from the builder with which a node starts.
  *
- * @param name the node's name
- * @param wallMillis the wall clock
+ * @param name the name of the node
+ * @param wallMillis the wall clock, in milliseconds since 1970
  */
 public record NodeConfig(
         String name,
@@ -37,13 +37,13 @@ public record NodeConfig(
         LongSupplier wallMillis) {
 
     /**
-     * How the node reaches others and is reached.
+     * The network settings of the node.
      *
-     * @param address where other nodes reach it
-     * @param bindAddress where it listens
-     * @param tls null for plain text
-     * @param probePort where JGroups' probe is answered; 0 for nowhere
-     * @param linkFilter what may pass the network: for tests
+     * @param address the address at which other nodes reach this node
+     * @param bindAddress the address on which this node listens
+     * @param tls the TLS settings, or null for unencrypted connections
+     * @param probePort the port on which the node answers JGroups' diagnostic probe, or 0 to disable the probe
+     * @param linkFilter lets tests drop traffic between nodes
      */
     public record Network(
             PeerAddress address,
@@ -54,35 +54,37 @@ public record NodeConfig(
             LinkFilter linkFilter) {}
 
     /**
-     * How the node finds its cluster.
+     * The settings with which the node finds its cluster.
      *
-     * @param seeds the initial members, or where to find the cluster; empty for a cluster of one
-     * @param join addresses of members of the cluster that the node joins, if it is no initial member
-     * @param discovery gives the addresses of the nodes as of now; may block
-     * @param founder the node that founds a cluster if the discovery finds none
+     * @param seeds the addresses of the initial members, or of nodes through which to find the cluster; empty for a
+     *     single-node cluster
+     * @param join the addresses of members of an existing cluster, if this node is not an initial member
+     * @param discovery returns the current addresses of the nodes; may block
+     * @param founder the node that creates a new cluster if discovery finds no existing cluster
      */
     public record Contacts(
             List<PeerAddress> seeds,
             List<PeerAddress> join,
             @Nullable Callable<List<PeerAddress>> discovery,
             @Nullable String founder) {
-        /** The seeds and those to join. */
+        /** Returns the seed addresses followed by the join addresses. */
         public List<PeerAddress> listed() {
             return Stream.concat(seeds.stream(), join.stream()).toList();
         }
     }
 
     /**
-     * How it keeps its data.
+     * The storage settings of the node.
      *
-     * @param dataDirectory where it keeps its data; null if it is storage-less
-     * @param durability what an acknowledgement waits for
-     * @param engine where values are kept in memory
-     * @param memoryLimit how many bytes the process may use; null for what the system allows
-     * @param acceptMemoryLoss whether to go on although acknowledged writes may be lost with the machine's memory
-     * @param segmentBytes the size of the log's files
-     * @param checkpoints when checkpoints are made
-     * @param snapshotBytesPerSecond how much it reads of its checkpoints for other nodes
+     * @param dataDirectory the data directory, or null if the node is storage-less
+     * @param durability how durable a write must be before it is acknowledged
+     * @param engine the engine that keeps values in memory
+     * @param memoryLimit the number of bytes that the process may use, or null to use the system's limit
+     * @param acceptMemoryLoss whether the node continues even though acknowledged writes may have been lost together
+     *     with the machine's memory
+     * @param segmentBytes the size of each log segment file
+     * @param checkpoints determines when checkpoints are written
+     * @param snapshotBytesPerSecond the maximum rate at which the node reads its checkpoints for other nodes
      * @param watchHistoryMaxAge how long the node's shards keep a change in their watch history
      */
     public record Storage(
@@ -97,22 +99,22 @@ public record NodeConfig(
             Duration watchHistoryMaxAge) {}
 
     /**
-     * How its Raft groups run.
+     * The settings of the node's Raft groups.
      *
-     * @param electionTimeout after how long without a leader an election starts
-     * @param leaseReads whether leaders read under leases
-     * @param eventLoops how many event loops
-     * @param maxVersion the latest cluster version that the node lets be activated
+     * @param electionTimeout how long a follower waits for its leader before it starts an election
+     * @param leaseReads whether leaders serve reads under a leader lease
+     * @param eventLoops the number of event loops
+     * @param maxVersion the highest cluster version that this node allows the cluster to activate
      */
     public record Consensus(Duration electionTimeout, boolean leaseReads, int eventLoops, int maxVersion) {}
 
     /**
-     * How the application's calls are served.
+     * The settings for the application's operations.
      *
-     * @param requestTimeout how long an operation may last
-     * @param maxOperations how many operations of this node's callers may be under way
-     * @param maxOperationBytes how many bytes they may hold
-     * @param callbackExecutor completes futures and calls listeners; null for one of the node's own
+     * @param requestTimeout the maximum duration of an operation
+     * @param maxOperations the maximum number of in-flight operations from this node's callers
+     * @param maxOperationBytes the maximum number of bytes that the in-flight operations may hold
+     * @param callbackExecutor completes futures and calls listeners; null to use the node's own threads
      */
     public record Calls(
             Duration requestTimeout,
@@ -121,15 +123,15 @@ public record NodeConfig(
             @Nullable Executor callbackExecutor) {}
 
     /**
-     * Where replicas go, and who decides that.
+     * The settings for placing replicas on nodes.
      *
-     * @param zone what fails together with it; empty if nothing is said about that
-     * @param shards how many shards a cluster formed by this node has
-     * @param replicationFactor how many replicas each shard has
-     * @param graceMillis after how long of silence a node's replicas are replaced, in milliseconds
-     * @param spreading when load is spread over the nodes
-     * @param driving how the node drives the placement when it leads the catalog
-     * @param scaling who adds and removes nodes, and when; null if nobody does
+     * @param zone the failure domain of this node, or empty if none is configured
+     * @param shards the initial number of shards of a cluster that this node forms
+     * @param replicationFactor the number of replicas of each shard
+     * @param graceMillis how long a node may be unreachable before its replicas are replaced, in milliseconds
+     * @param spreading determines when load is spread over the nodes
+     * @param driving how this node runs the placement driver while it leads the catalog
+     * @param scaling the autoscaling settings, or null if autoscaling is off
      */
     public record Placement(
             String zone,
@@ -140,35 +142,38 @@ public record NodeConfig(
             Driving driving,
             @Nullable Scaling scaling) {}
 
-    /** How many shards a cluster is formed with if nothing is said about that. */
+    /** The default number of shards of a new cluster. */
     public static final int DEFAULT_SHARDS = 8;
 
-    /** How many replicas each shard has if nothing is said about that. */
+    /** The default number of replicas of each shard. */
     public static final int DEFAULT_REPLICATION_FACTOR = 3;
 
-    /** 96 MiB: a tenth of a gigabit network, a tenth of what a disk or its cache gives. */
+    /**
+     * The default rate limit for sending snapshots: 96 MiB per second, about a tenth of the throughput of a 10-gigabit
+     * network, or of a disk or its cache.
+     */
     public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = 96L << 20;
 
-    /** When nodes are added and removed, and by whom. */
+    /** The policy that decides when to add or remove nodes, and the provisioner that starts and stops them. */
     public record Scaling(ScalingPolicy policy, NodeProvisioner provisioner) {}
 
     /**
-     * How the placement is driven; only tests change it.
+     * The settings of the placement driver. Only tests use values other than {@link #DEFAULT}.
      *
-     * @param on whether it is driven at all; requests are answered in any case
-     * @param settings what the driver goes by, but for what the node's own settings say ({@link #driverSettings})
-     * @param store stands between the driver and the catalog's group
+     * @param on whether the placement driver runs; the node answers placement requests in either case
+     * @param settings the base settings, of which {@link #driverSettings} overrides some with the node's own settings
+     * @param store wraps the store through which the placement driver accesses the catalog
      */
     public record Driving(boolean on, DriverSettings settings, UnaryOperator<CatalogStore> store) {
 
-        /** As in every node of an application. */
+        /** The settings of every production node. */
         public static final Driving DEFAULT = new Driving(true, DriverSettings.DEFAULT, UnaryOperator.identity());
 
-        /** Of a node that never does anything to the placement by itself. */
+        /** The settings of a node that never changes the placement on its own initiative. */
         public static final Driving OFF = new Driving(false, DriverSettings.DEFAULT, UnaryOperator.identity());
     }
 
-    /** What the driver goes by: as {@link Driving} says, with the node's grace period and rule for spreading load. */
+    /** Returns the settings from {@link Driving}, combined with this node's grace period and load spreading rule. */
     public DriverSettings driverSettings() {
         PlanSettings planning = placement.driving.settings().planning().withGraceMillis(placement.graceMillis);
         return placement
@@ -181,12 +186,12 @@ public record NodeConfig(
                         });
     }
 
-    /** Whether the node keeps no data. */
+    /** Returns whether the node stores no data. */
     public boolean storageless() {
         return storage.dataDirectory == null;
     }
 
-    /** The engine as the storage calls it. */
+    /** Returns the configured engine as a constant of the storage package's enum. */
     public io.elastickv.embedded.internal.storage.engine.StorageEngine engine() {
         return io.elastickv.embedded.internal.storage.engine.StorageEngine.valueOf(storage.engine.name());
     }

@@ -10,12 +10,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Settings for tests of a node's parts. */
+/** Creates node configurations for tests of a node's parts. */
 public final class NodeConfigs {
 
     private NodeConfigs() {}
 
-    /** A node that is a whole cluster, with its data in {@code directory}; nothing in it moves by itself. */
+    /**
+     * Returns the configuration of a single-node cluster with its data in {@code directory} and no placement driver.
+     */
     public static NodeConfig of(String name, Path directory, StorageEngine storage) {
         return new NodeConfig(
                 name,
