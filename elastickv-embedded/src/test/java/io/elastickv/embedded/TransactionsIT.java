@@ -168,7 +168,7 @@ final class TransactionsIT extends ServicesFixture {
                     return null;
                 }))
                 .isInstanceOf(UnavailableException.class)
-                .hasMessageContaining("time was up");
+                .hasMessageContaining("timed out before its next step");
     }
 
     @Test

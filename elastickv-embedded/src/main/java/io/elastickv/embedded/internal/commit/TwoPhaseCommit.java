@@ -56,11 +56,11 @@ public final class TwoPhaseCommit {
                 .thenApply(answers ->
                         answers.stream().filter(answer -> !isApplied(answer)).findFirst())
                 .exceptionally(failure -> {
-                    Futures.ignore(abort(), "an abort");
+                    Futures.ignore(abort(), "aborting a transaction");
                     // Whether or not a slot has prepared, nobody will commit.
                     throw Futures.cause(failure) instanceof NotAppliedException refused
                             ? refused
-                            : new UnavailableException("the transaction was not prepared: "
+                            : new UnavailableException("the transaction had no effect because it could not be prepared: "
                                     + Futures.cause(failure).getMessage());
                 });
     }
@@ -70,7 +70,7 @@ public final class TwoPhaseCommit {
                 .write(new TransactionCommand.Commit(id, List.copyOf(others.keySet()), primary))
                 .whenComplete((result, failure) -> {
                     if (failure instanceof NotAppliedException) {
-                        Futures.ignore(abort(), "an abort");
+                        Futures.ignore(abort(), "aborting a transaction");
                     }
                 });
     }
@@ -93,7 +93,7 @@ public final class TwoPhaseCommit {
     private static CompletableFuture<List<CommandResult>> finishCommit(
             Store store, TransactionId id, Collection<Integer> slots) {
         return finish(store, id, slots, true).thenApply(all -> {
-            Futures.ignore(store.write(new TransactionCommand.Forget(id)), "forgetting a commit");
+            Futures.ignore(store.write(new TransactionCommand.Forget(id)), "deleting a commit record");
             return all;
         });
     }

@@ -60,9 +60,9 @@ final class Candidacy implements Election {
                 TimeUnit.MILLISECONDS.sleep(pause);
                 lead(tickets.acquire(wanted, Tickets.FOR_EVER_NANOS).orElseThrow());
             } catch (InterruptedException | ExecutionException | UnavailableException | OverloadedException e) {
-                LOG.debug("the candidacy for {} is interrupted", wanted.name(), e);
+                LOG.debug("the candidacy in election {} was interrupted", wanted.name(), e);
             } catch (InvalidRequestException e) {
-                LOG.error("the candidacy for {} has ended", wanted.name(), e);
+                LOG.error("this node has left election {} because its request was rejected", wanted.name(), e);
                 return;
             }
         }
@@ -91,7 +91,7 @@ final class Candidacy implements Election {
             method.run();
             return true;
         } catch (RuntimeException | Error e) {
-            LOG.error("the listener of the election {} has failed", wanted.name(), e);
+            LOG.error("the listener of election {} threw an exception", wanted.name(), e);
             return false;
         } finally {
             setCalling(false);

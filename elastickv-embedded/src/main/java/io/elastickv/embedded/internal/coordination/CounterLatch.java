@@ -66,7 +66,7 @@ record CounterLatch(KeyValueStore store, Bytes key, Watch<Bytes, Bytes> changes,
         } catch (TimeoutException e) {
             return false;
         } catch (ExecutionException e) {
-            throw new UnavailableException(key.toUtf8() + " cannot be waited for: " + e.getMessage(), e);
+            throw new UnavailableException("cannot wait for latch " + key.toUtf8() + ": " + e.getMessage(), e);
         }
     }
 

@@ -61,7 +61,7 @@ public final class NodeCoordination {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
-            LOG.debug("node {}: what it holds ends with its leases", node, e);
+            LOG.debug("node {}: could not release all locks and permits; they are freed when their leases expire", node, e);
         }
     }
 
@@ -109,7 +109,7 @@ public final class NodeCoordination {
         @Override
         public Coordination withLease(Duration other) {
             if (other.compareTo(Duration.ofSeconds(1)) < 0 || other.compareTo(Duration.ofDays(1)) > 0) {
-                throw new IllegalArgumentException("lease = " + other + ": must be between a second and a day");
+                throw new IllegalArgumentException("lease = " + other + ": must be between 1 second and 1 day");
             }
             return new WithLease(other);
         }

@@ -88,7 +88,7 @@ final class ThreadLock implements FencedLock {
         }
         if (write && !hold.exclusive) {
             throw new IllegalStateException(
-                    "this thread holds the read lock of " + wanted.name() + ", and would wait for itself");
+                    "this thread holds the read lock of " + wanted.name() + ", so acquiring the write lock would deadlock; release the read lock first");
         }
         if (!hold.grant.isHeld()) {
             throw lost();
@@ -114,7 +114,7 @@ final class ThreadLock implements FencedLock {
 
     private IllegalMonitorStateException lost() {
         return new IllegalMonitorStateException(
-                "the lease of " + wanted.name() + " has ended while it was locked: another may have held it");
+                "the lease of lock " + wanted.name() + " ended while this thread held the lock; another owner" + " may have acquired the lock in the meantime");
     }
 
     private Optional<Hold> hold() {
@@ -123,7 +123,7 @@ final class ThreadLock implements FencedLock {
 
     private Hold own() {
         return hold().orElseThrow(
-                        () -> new IllegalMonitorStateException("this thread has not locked " + wanted.name()));
+                        () -> new IllegalMonitorStateException("this thread does not hold the lock " + wanted.name()));
     }
 
     @Override
@@ -138,6 +138,6 @@ final class ThreadLock implements FencedLock {
 
     @Override
     public Condition newCondition() {
-        throw new UnsupportedOperationException("a lock of the cluster has no conditions: use a latch or a watch");
+        throw new UnsupportedOperationException("distributed locks do not support conditions; use a latch or a watch instead");
     }
 }

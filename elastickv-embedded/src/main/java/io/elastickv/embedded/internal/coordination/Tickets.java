@@ -57,11 +57,11 @@ final class Tickets {
                     wanted.name,
                     new Ticket(random.nextLong() | 1, wanted.permits, wanted.capacity, wanted.lease.toMillis(), node));
             open.add(lease);
-            Futures.ignore(lease.over.thenRun(() -> open.remove(lease)), "forgetting a ticket");
+            Futures.ignore(lease.over.thenRun(() -> open.remove(lease)), "removing an ended ticket");
             boolean granted = false;
             try {
                 if (hasEnded()) {
-                    throw new UnavailableException("node " + node + " is closed, or has stopped serving");
+                    throw new UnavailableException("node " + node + " is closed or has stopped serving");
                 }
                 long answerNanos =
                         waitNanos > 0 ? Math.max(ROUND_NANOS, deadlineNanos - System.nanoTime()) : FOR_EVER_NANOS;
@@ -73,10 +73,10 @@ final class Tickets {
             } catch (TimeoutException e) {
                 leaveQueue(lease);
             } catch (ExecutionException e) {
-                throw new UnavailableException(wanted.name + " was not acquired: " + e.getMessage(), e);
+                throw new UnavailableException("could not acquire " + wanted.name + ": " + e.getMessage(), e);
             } finally {
                 if (!granted) {
-                    Futures.ignore(lease.release(), "a release");
+                    Futures.ignore(lease.release(), "releasing a lock lease");
                 }
             }
         } while (deadlineNanos - System.nanoTime() > 0);
@@ -95,11 +95,11 @@ final class Tickets {
     private static void check(long answer, Wanted wanted) {
         if (answer == Ticket.OTHER_CAPACITY) {
             throw ApiMapping.invalid(wanted.name + " is in use with another number of permits,"
-                    + " or as a lock by some and as a semaphore by others");
+                    + " or as both a lock and a semaphore; use the name in the same way everywhere");
         }
         if (answer == Ticket.QUEUE_FULL) {
             throw new OverloadedException(
-                    "1,024 hold " + wanted.name + " or wait for it, which is the limit", Duration.ofMillis(100));
+                    wanted.name + " has reached the limit of 1,024 holders and waiters; retry later", Duration.ofMillis(100));
         }
     }
 

@@ -67,8 +67,8 @@ final class KeyCall<T> {
     void expire(String why) {
         fail(
                 markExpired()
-                        ? new OutcomeUnknownException("a function's result may be written: " + why)
-                        : new UnavailableException("a function has had no effect: " + why));
+                        ? new OutcomeUnknownException("the function's result may or may not have been written: " + why)
+                        : new UnavailableException("the function had no effect: " + why));
     }
 
     private synchronized boolean markExpired() {

@@ -50,7 +50,7 @@ public final class KeyQueues {
             Bytes key, Function<Functions.Entry, T> function, Executor executor, int heldBytes, long deadlineNanos) {
         if (bytes.get() > MemoryLimits.HERE.forwardedBytes()) {
             return CompletableFuture.failedFuture(
-                    new OverloadedException("too many calls of functions wait", Duration.ofMillis(10)));
+                    new OverloadedException("too many function calls are waiting on this node; retry later", Duration.ofMillis(10)));
         }
         KeyCall<T> call = new KeyCall<>(function, executor, deadlineNanos);
         long size = (long) CALL_OVERHEAD_BYTES + heldBytes;
@@ -60,7 +60,7 @@ public final class KeyQueues {
                 () -> call.expire(
                         store.hasEnded()
                                 ? "the node is closed"
-                                : "its time is up, as its shard does not answer or a function on its key is slow"));
+                                : "the call timed out because the shard did not answer or a function on the same key is slow"));
         Runnable ended = () -> {
             cancelTimer.run();
             bytes.addAndGet(-size);

@@ -151,7 +151,7 @@ public final class NodeFunctions implements Functions {
 
     private CompletableFuture<Bytes> withoutLeader(Invocation call) {
         if (!functions.containsKey(call.name)) {
-            throw new UnavailableException("function " + call.name + ": the leader of its key cannot be reached");
+            throw new UnavailableException("function " + call.name + ": the leader of the key's shard cannot be reached, and" + " the function is not registered on this node");
         }
         return runHere(call);
     }
@@ -171,7 +171,7 @@ public final class NodeFunctions implements Functions {
         KeyFunction function = functions.get(call.name);
         if (function == null) {
             throw ApiMapping.invalid(
-                    "no function " + call.name + " is registered on node " + self + " or on the leader of the key");
+                    "no function " + call.name + " is registered on node " + self + " or on the leader of the key's shard; register the function on every node");
         }
         return queues.call(
                 call.key, entry -> apply(function, entry, call), threads, call.argument.length(), call.deadlineNanos);
@@ -180,10 +180,10 @@ public final class NodeFunctions implements Functions {
     private static Bytes apply(KeyFunction function, Entry entry, Invocation call) {
         try {
             Bytes answer = function.apply(entry, call.argument);
-            ApiMapping.checkValue(Objects.requireNonNull(answer, "it has returned null"));
+            ApiMapping.checkValue(Objects.requireNonNull(answer, "the function returned null"));
             return answer;
         } catch (RuntimeException | Error e) {
-            LOG.debug("function {} has thrown", call.name, e);
+            LOG.debug("function {} threw an exception", call.name, e);
             throw ApiMapping.invalid("function " + call.name + " has thrown " + e);
         }
     }

@@ -84,8 +84,7 @@ final class Admission {
     /** Why there was no room. */
     OverloadedException refusal() {
         return new OverloadedException(
-                "this node has " + operations + " operations of " + bytes + " bytes under way; admitted are "
-                        + maxOperations + " of " + maxBytes + " bytes",
+                "this node has " + operations + " operations (" + bytes + " bytes) in flight, and its limits are " + maxOperations + " operations and " + maxBytes + " bytes; retry later, or start fewer operations at a time",
                 RETRY_AFTER);
     }
 
@@ -141,8 +140,7 @@ final class Admission {
         for (Waiting one : late) {
             long millis = (one.operation.deadlineNanos - one.operation.startNanos) / 1_000_000;
             one.operation.fail(new OverloadedException(
-                    "not begun within " + millis + " ms: this node has " + operations + " operations of " + bytes
-                            + " bytes under way, and others waited longer for it",
+                    "the operation was not started within " + millis + " ms because this node has " + operations + " operations (" + bytes + " bytes) in flight and other operations were queued ahead; retry later",
                     RETRY_AFTER));
         }
         admitWaiting();

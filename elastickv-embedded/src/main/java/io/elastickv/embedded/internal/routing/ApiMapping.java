@@ -74,7 +74,7 @@ public final class ApiMapping {
         try {
             return instant.toEpochMilli();
         } catch (ArithmeticException e) {
-            throw invalid(Reason.INVALID_ARGUMENT, "expiry = " + instant + ": beyond what milliseconds can say");
+            throw invalid(Reason.INVALID_ARGUMENT, "expiry = " + instant + ": must be representable as a long number of milliseconds since 1970");
         }
     }
 
@@ -112,7 +112,7 @@ public final class ApiMapping {
                     "key length = " + bytes.length + " bytes: must be within 1-" + Limits.MAX_KEY_BYTES);
         }
         if (ReservedKeys.isSystem(bytes)) {
-            throw invalid("key: it is that of a lock, watch or transaction, which only the store itself writes");
+            throw invalid("the key is reserved for the internal state of locks," + " watches and transactions; choose another key");
         }
         return bytes;
     }
@@ -146,8 +146,7 @@ public final class ApiMapping {
         if (bytes > CommandLimits.MAX_COMMAND_BYTES) {
             throw invalid(
                     Reason.INVALID_ARGUMENT,
-                    "key, value and expected value have " + bytes + " bytes: must be at most "
-                            + CommandLimits.MAX_COMMAND_BYTES + " together");
+                    "total size of key, value and expected value = " + bytes + " bytes: must be at most " + CommandLimits.MAX_COMMAND_BYTES);
         }
         return (int) bytes;
     }
@@ -170,7 +169,7 @@ public final class ApiMapping {
     public static byte[] checkName(String name) {
         byte[] bytes = name.getBytes(UTF_8);
         if (bytes.length == 0 || bytes.length > LeaseCommand.MAX_NAME_BYTES) {
-            throw invalid("name of " + bytes.length + " bytes: must have 1 to " + LeaseCommand.MAX_NAME_BYTES);
+            throw invalid("name length = " + bytes.length + " bytes: must be within 1-" + LeaseCommand.MAX_NAME_BYTES);
         }
         return bytes;
     }

@@ -233,7 +233,7 @@ final class Attempts {
                 + switch (failure) {
                     case NO_ANSWER -> " did not answer";
                     case NOT_SENT -> " cannot be reached";
-                    case NO_ROOM -> " is sent too much already";
+                    case NO_ROOM -> " has too many requests from this node waiting to be sent";
                 };
     }
 
@@ -345,7 +345,7 @@ final class Attempts {
                 }
             } catch (IllegalArgumentException e) {
                 LOG.warn(
-                        "{}: an answer of node {} cannot be read: {}",
+                        "{}: cannot decode a response from node {}: {}",
                         GroupName.of(route.id()),
                         target,
                         e.getMessage());
@@ -365,7 +365,7 @@ final class Attempts {
                     onResponse(response);
                 } catch (MalformedMessageException e) {
                     LOG.warn(
-                            "{}: a result of node {} cannot be read: {}",
+                            "{}: cannot decode a result from node {}: {}",
                             GroupName.of(route.id()),
                             target,
                             e.getMessage());

@@ -48,7 +48,7 @@ public final class CallbackBatcher implements Runnable {
                 try {
                     callbacks.get(i).run();
                 } catch (RuntimeException | Error e) {
-                    LOG.error("a callback failed", e);
+                    LOG.error("a completion callback threw an exception", e);
                 }
             }
         }
@@ -89,7 +89,7 @@ public final class CallbackBatcher implements Runnable {
             } catch (RuntimeException | Error e) {
                 // Not here: this thread may be an event loop, which no callback may block.
                 scheduled.set(false);
-                LOG.warn("callbacks wait for a thread", e);
+                LOG.warn("completion callbacks are delayed because the executor could not provide a thread", e);
             }
         }
     }
@@ -128,7 +128,7 @@ public final class CallbackBatcher implements Runnable {
                 try {
                     executor.execute(taken);
                 } catch (RuntimeException | Error e) {
-                    LOG.debug("callbacks wait behind another one, and for a thread", e);
+                    LOG.debug("callbacks are queued behind a slow callback, and the executor has no extra thread", e);
                 }
             }
             taken.seen = next;

@@ -19,13 +19,12 @@ final class CallerThread implements Executor {
         if (EventLoop.isOnAny()) {
             throw new IllegalStateException(
                     "a blocking call on " + Thread.currentThread().getName()
-                            + ", a thread of the node that must answer it, would wait for itself: call async(), or on"
-                            + " another thread");
+                            + " would deadlock, because the node needs this event loop to answer" + " the call; use async(), or make the call from another thread");
         }
     }
 
     static ElastickvException interrupted(boolean changes) {
-        return Failures.of(changes, "the waiting thread was interrupted");
+        return Failures.of(changes, "the thread was interrupted while it waited for the result");
     }
 
     @Override

@@ -64,14 +64,14 @@ final class ClientSession {
                             window.opened(opened);
                             admitWaiting();
                         } else {
-                            LOG.error("{}: opening a session was answered with {}", GroupName.of(route.id()), result);
+                            LOG.error("{}: unexpected result for a request to open a client session: {}", GroupName.of(route.id()), result);
                         }
                     }
 
                     @Override
                     public void failure(ElastickvException failure) {
                         opening = false;
-                        LOG.debug("{}: no session could be opened", GroupName.of(route.id()), failure);
+                        LOG.debug("{}: could not open a client session", GroupName.of(route.id()), failure);
                         if (window.hasWaiting()) {
                             open();
                         }
@@ -107,7 +107,7 @@ final class ClientSession {
 
                     @Override
                     public void failure(ElastickvException failure) {
-                        LOG.debug("{}: the session is left to itself", GroupName.of(route.id()), failure);
+                        LOG.debug("{}: could not close the client session; it will expire when idle", GroupName.of(route.id()), failure);
                         then.run();
                     }
                 }));
@@ -129,7 +129,7 @@ final class ClientSession {
                     @Override
                     public void failure(ElastickvException failure) {
                         LOG.debug(
-                                "{}: session {} ends when it was idle for long",
+                                "{}: could not close client session {}; it will expire when idle",
                                 GroupName.of(route.id()),
                                 former.id,
                                 failure);
@@ -156,7 +156,7 @@ final class ClientSession {
         }
         if (window.isOpen()) {
             write.overloaded = true;
-            write.lastProblem = "too many writes of this node wait for their results";
+            write.lastProblem = "too many writes from this node are waiting for their results";
         }
         open();
         return false;
@@ -243,7 +243,7 @@ final class ClientSession {
     /** The shard has forgotten session {@code id}, or never knew it. */
     void unknown(long id) {
         if (window.isOpen() && id == window.id()) {
-            LOG.info("{}: session {} has expired, opening another", GroupName.of(route.id()), id);
+            LOG.info("{}: client session {} has expired; opening a new session", GroupName.of(route.id()), id);
             window.lost();
         }
     }

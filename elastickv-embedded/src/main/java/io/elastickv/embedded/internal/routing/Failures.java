@@ -36,14 +36,14 @@ final class Failures {
     void note(ShardOperation operation, Status status, String lastAsked) {
         operation.overloaded = status == Status.OVERLOADED;
         switch (status) {
-            case NOT_LEADER -> operation.lastProblem = "no leader is known; last asked: " + lastAsked;
-            case OVERLOADED -> operation.lastProblem = "the leader has too much waiting";
+            case NOT_LEADER -> operation.lastProblem = "no leader is known; the last request went to " + lastAsked;
+            case OVERLOADED -> operation.lastProblem = "the leader has too many pending requests";
             case UNKNOWN -> {
                 if (operation.lastProblem.isEmpty()) {
-                    operation.lastProblem = "the leader was lost";
+                    operation.lastProblem = "the leader was lost while the request was in progress";
                 }
             }
-            case NOT_HERE -> operation.lastProblem = "a node without a replica was asked";
+            case NOT_HERE -> operation.lastProblem = "the request reached a node that has no replica";
             case FAILED, MALFORMED, OK, WRONG_SHARD -> {
                 // lastProblem was set where it is known, or the replica here has failed.
             }
@@ -58,7 +58,7 @@ final class Failures {
             boolean busy = operation.attempts == 0 && hasSession;
             operation.overloaded = busy;
             operation.lastProblem = busy
-                    ? "this node had too much to do to send it"
+                    ? "this node was too busy to send the request"
                     : route.leader() == null ? "no leader is known" : "the leader has not answered";
         }
         long millis = (operation.deadlineNanos - operation.startNanos) / 1_000_000;

@@ -65,8 +65,7 @@ public record MemoryLimits(
         long most = mostPendingBytes(heap);
         if (chosen > most) {
             LOG.warn(
-                    "node {}: maxPendingBytes = {} does not fit into a heap of {} bytes: {} is used; give the JVM more"
-                            + " heap (-Xmx) or choose less",
+                    "node {}: maxPendingBytes = {} does not fit into a heap of {} bytes, so the" + " node uses {} instead; increase the heap (-Xmx) or lower maxPendingBytes",
                     node,
                     chosen,
                     heap,

@@ -337,7 +337,7 @@ public final class Router implements Routes {
         }
         try {
             boolean all = left.await(nanos, TimeUnit.NANOSECONDS);
-            LOG.debug("node {}: {} shards have let go of its sessions", self, all ? "all" : "not all");
+            LOG.debug("node {}: {} shards have closed this node's client sessions", self, all ? "all" : "not all");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // the shards forget in time
         }
@@ -492,7 +492,7 @@ public final class Router implements Routes {
         if (refused != null) {
             failure = new UnavailableException("node " + self + ": " + refused);
         } else if (client == null) {
-            failure = new UnavailableException("node " + self + ": the group is not known here");
+            failure = new UnavailableException("node " + self + ": the requested Raft group is not known on this node");
         } else {
             try {
                 client.loop().execute(() -> client.take(operation));

@@ -75,7 +75,7 @@ final class RouterProtocol {
 
         static Status ofCode(int code) {
             if (code < 0 || code >= BY_CODE.length) {
-                throw new IllegalArgumentException("response status " + code);
+                throw new IllegalArgumentException("unknown response status " + code);
             }
             return BY_CODE[code];
         }
@@ -118,7 +118,7 @@ final class RouterProtocol {
             int shard = in.expectVersion(VERSION).getInt();
             int slot = in.getShort();
             if (slot != NO_SLOT && slot >= KeySlot.COUNT) {
-                throw new MalformedMessageException("about slot " + slot);
+                throw new MalformedMessageException("invalid slot " + slot);
             }
             return new Request(shard, slot, in.getByte(), in.getRest());
         });

@@ -300,7 +300,7 @@ final class RouterServer {
     }
 
     private void malformed(String from, Responder responder, RuntimeException e) {
-        LOG.warn("node {}: a request of node {} cannot be read: {}", self, from, e.getMessage());
+        LOG.warn("node {}: cannot decode a request from node {}: {}", self, from, e.getMessage());
         responder.reply(RouterProtocol.response(Status.MALFORMED, 0, null, RouterProtocol.NO_BODY));
     }
 

@@ -41,7 +41,7 @@ final class ScanCalls {
             try {
                 from = ScanPosition.ofCursor(cursor.value());
             } catch (IllegalArgumentException e) {
-                throw ApiMapping.invalid(Reason.INVALID_ARGUMENT, e.getMessage() + ": not a cursor of a scan");
+                throw ApiMapping.invalid(Reason.INVALID_ARGUMENT, e.getMessage() + ": must be a cursor that a scan returned");
             }
         }
         return (requests, deadlineNanos, completion) -> requests.whenOpen(
@@ -244,7 +244,7 @@ final class ScanCalls {
                         completion.failure(
                                 begun && !(failure instanceof OutcomeUnknownException)
                                         ? new OutcomeUnknownException(
-                                                "some slots are cleared and others not: " + failure.getMessage(),
+                                                "only some of the slots were cleared; repeat the operation to clear the rest. Cause: " + failure.getMessage(),
                                                 failure)
                                         : failure);
                     }

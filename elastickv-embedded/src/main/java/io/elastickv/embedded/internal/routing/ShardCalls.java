@@ -87,10 +87,10 @@ final class ShardCalls {
         if (result instanceof CommandResult.TooLarge || result instanceof QueryResult.TooLarge) {
             return ApiMapping.invalid(
                     Reason.INVALID_ARGUMENT,
-                    "what it would return has more than " + CommandLimits.MAX_ANSWER_BYTES
-                            + " bytes: ask for less at a time");
+                    "the result would be larger than " + CommandLimits.MAX_ANSWER_BYTES
+                            + " bytes; request fewer keys or values at a time");
         }
-        return new UnavailableException((slot < 0 ? "" : "slot " + slot + ": ") + "the shard answered "
+        return new UnavailableException((slot < 0 ? "" : "slot " + slot + ": ") + "the shard returned the unexpected result "
                 + result.getClass().getSimpleName());
     }
 

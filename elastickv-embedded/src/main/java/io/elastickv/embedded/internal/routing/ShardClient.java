@@ -110,7 +110,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
             divideAnew((ShardOperation.Read) operation);
         } else if (retired && operation.slot == ShardOperation.NO_SLOT) {
             finish(operation);
-            operation.fail(new UnavailableException(failures.where() + ": the shard is gone"));
+            operation.fail(new UnavailableException(failures.where() + ": the shard has been removed"));
         } else {
             attempt(operation);
         }
@@ -131,7 +131,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         if (operation instanceof ShardOperation.Write write) {
             if (!admission.maySend(write)) {
                 write.overloaded = true;
-                write.lastProblem = "other large writes of this node are on their way";
+                write.lastProblem = "the write was waiting for other large writes from this node";
                 retryIn(write, backoff.afterAttempt(1, true));
                 return;
             }
@@ -146,7 +146,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
             finish(operation);
             operation.fail(ApiMapping.invalid(
                     Reason.INVALID_ARGUMENT,
-                    "keys and values have " + envelope.length + " bytes as a command: must be at most "
+                    "encoded size of the keys and values = " + envelope.length + " bytes: must be at most "
                             + CommandLimits.MAX_COMMAND_BYTES));
             return;
         }
@@ -218,7 +218,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
             }
         }
         operation.misses++;
-        operation.lastProblem = "the shard does not own the slot any more, and who does is not known yet";
+        operation.lastProblem = "the slot has moved to another shard, and its new owner is not known yet";
         routes.isStale(operation.slot);
         retryIn(operation, backoff.afterMiss(operation.misses));
     }
@@ -299,7 +299,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         } else if (result instanceof CommandResult.OutcomeForgotten) {
             finish(write);
             write.fail(new OutcomeUnknownException(
-                    failures.where() + ": the outcome of a retried command is not known any more"));
+                    failures.where() + ": the write was retried, but the shard has discarded its result;" + " read the data to find out whether the write took effect"));
         } else {
             finish(write);
             succeed(write, write.completion, result);
@@ -312,7 +312,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         if (write.maybeApplied) {
             // An earlier attempt may have taken effect before the session was forgotten.
             finish(write);
-            write.fail(new OutcomeUnknownException(failures.where() + ": the session expired during a retry"));
+            write.fail(new OutcomeUnknownException(failures.where() + ": the client session expired while the write was being retried;" + " read the data to find out whether the write took effect"));
         } else {
             session.giveBack(write);
             attempt(write);
@@ -352,10 +352,10 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         try {
             completion.success(result);
         } catch (RuntimeException | Error e) {
-            LOG.error("{}: a result could not be handed over", failures.where(), e);
+            LOG.error("{}: could not deliver a result to the caller", failures.where(), e);
             operation.fail(Failures.of(
                     operation instanceof ShardOperation.Write,
-                    failures.where() + ": the result could not be handed over: " + e));
+                    failures.where() + ": could not deliver the result to the caller: " + e));
         }
     }
 
@@ -383,7 +383,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
                         if (isStillAt(read, asked)) {
                             finish(read);
                             read.fail(new UnavailableException(failures.where()
-                                    + ": the expiry of a key could not be recorded: " + failure.getMessage()));
+                                    + ": the read found an expired key, but could not record the expiry in the log: " + failure.getMessage()));
                         }
                     }
                 }));

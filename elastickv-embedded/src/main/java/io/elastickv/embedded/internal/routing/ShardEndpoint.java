@@ -127,7 +127,7 @@ public final class ShardEndpoint {
         try {
             readers.execute(() -> answer(work, reply));
         } catch (RejectedExecutionException e) {
-            LOG.debug("query refused, the node is closing", e);
+            LOG.debug("rejected a query because the node is closing", e);
             reply.refused(ProposalCallback.Refusal.FAILED, null);
         }
     }

@@ -169,7 +169,7 @@ public final class Store {
         // An attempt that is begun at the last moment would end as unknown.
         if (deadlineNanos - System.nanoTime() < pauseNanos + timeoutNanos / 10) {
             return CompletableFuture.failedFuture(new OverloadedException(
-                    "others have changed its keys in each of " + (attempt + 1) + " attempts", Duration.ofMillis(50)));
+                    "the operation conflicted with concurrent writes to its keys in all " + (attempt + 1) + " attempts; retry later", Duration.ofMillis(50)));
         }
         CompletableFuture<Boolean> over = new CompletableFuture<>();
         after(pauseNanos, () -> over.complete(true));
@@ -198,7 +198,7 @@ public final class Store {
     <T extends @Nullable Object> CompletableFuture<T> future(Call<T> call) {
         if (timeoutNanos == 0) {
             return CompletableFuture.failedFuture(new UnavailableException(
-                    "the call's time was up before its next step; its function or body counts too, see withTimeout"));
+                    "the operation timed out before its next step; time spent in your function or" + " transaction body counts too, so use withTimeout to allow more time"));
         }
         CompletableFuture<T> future = new CompletableFuture<>();
         call.start(requests, deadlineNanos(), new Completion<>() {

@@ -51,8 +51,8 @@ final class VersionGate {
     void expire(long nowNanos) {
         rooms.forEach((version, room) -> room.expire(
                 nowNanos,
-                () -> "cannot do this yet: it needs all nodes on " + ClusterVersion.describe(version)
-                        + "; update them all, start those that are down, and resume the upgrade if it is held"));
+                () -> "cannot run this operation yet because the operation needs all nodes on " + ClusterVersion.describe(version)
+                        + "; upgrade every node, start any nodes that are" + " down, and resume the upgrade if it is on hold"));
     }
 
     void close(String reason) {

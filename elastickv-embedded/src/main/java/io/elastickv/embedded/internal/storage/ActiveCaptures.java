@@ -48,7 +48,7 @@ final class ActiveCaptures {
         CaptureKeeper before = own;
         if (before != null) {
             if (!before.capture().isOver()) {
-                throw new IllegalStateException("a capture is going on");
+                throw new IllegalStateException("another capture is still in progress");
             }
             before.finish(gate);
         }
@@ -92,7 +92,7 @@ final class ActiveCaptures {
     /** The store is about to be closed. */
     void failAll() {
         fail("the replica was closed");
-        inherited.forEach(keeper -> keeper.capture().fail("the replica with a part of what was captured was closed"));
+        inherited.forEach(keeper -> keeper.capture().fail("a replica that held part of the captured state was closed"));
     }
 
     /** Frees what only captures keep; nobody may be inside of the gate any more. */

@@ -73,7 +73,7 @@ final class BucketList implements AutoCloseable {
             ToIntFunction<byte[]> slotOf,
             ReaderGate gate) {
         if (firstSlot < 0 || firstSlot > lastSlot) {
-            throw new IllegalArgumentException("slots " + firstSlot + "-" + lastSlot);
+            throw new IllegalArgumentException("invalid slot range " + firstSlot + "-" + lastSlot);
         }
         this.engine = engine;
         this.options = options;
@@ -337,7 +337,7 @@ final class BucketList implements AutoCloseable {
         closed = true;
         captures.failAll();
         if (!gate.close(CLOSE_TIMEOUT_NANOS)) {
-            throw new StorageException("readers are still inside: the storage is left to the end of the process");
+            throw new StorageException("cannot free the replica's storage because readers are still using" + " it; the memory stays allocated until the process exits");
         }
         for (int i = 0; i < buckets.length; i++) {
             BucketHolder holder = take(i);

@@ -121,7 +121,7 @@ final class DividedBucket implements Bucket {
     void finish(BucketHolder holder) {
         Below from = below;
         if (from == null || !walked || holder.isCaptured()) {
-            throw new IllegalStateException("a divided bucket is needed as it is");
+            throw new IllegalStateException("cannot finish dividing a bucket that is captured, incomplete or already finished");
         }
         holder.correctExpiring(excessExpiring);
         Bucket all = top();
@@ -192,7 +192,7 @@ final class DividedBucket implements Bucket {
         if (made == null) {
             Below from = below;
             if (from == null) {
-                throw new IllegalStateException("a divided bucket without any part");
+                throw new IllegalStateException("a divided bucket has neither a new nor a shared underlying bucket");
             }
             made = from.bucket().newEmpty(gate, expectedEntries);
             top = made;
@@ -356,7 +356,7 @@ final class DividedBucket implements Bucket {
             return above.newEmpty(by, expected);
         }
         if (present == null) {
-            throw new IllegalStateException("a divided bucket without any part");
+            throw new IllegalStateException("a divided bucket has neither a new nor a shared underlying bucket");
         }
         return present.bucket().newEmpty(by, expected);
     }
@@ -373,7 +373,7 @@ final class DividedBucket implements Bucket {
         try {
             StoredValue value = load(large);
             if (value == null) {
-                throw new StorageException("part of a value that was pinned is missing");
+                throw new StorageException("part of a pinned value is missing");
             }
             return value;
         } finally {

@@ -129,7 +129,7 @@ public final class ShardStore implements AutoCloseable {
         int first = buckets.firstSlot();
         int last = buckets.lastSlot();
         if (slot <= first || slot > last) {
-            throw new IllegalArgumentException("split of slots " + first + "-" + last + " before slot " + slot);
+            throw new IllegalArgumentException("cannot split slots " + first + "-" + last + " before slot " + slot);
         }
         stamps.moveAway(slot);
         return new ShardStore(buckets.split(slot, commandIndex), commandIndex, logTimeMillis.get());

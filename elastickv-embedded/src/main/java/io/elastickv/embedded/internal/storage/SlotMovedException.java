@@ -8,6 +8,6 @@ public final class SlotMovedException extends StorageException {
     private static final long serialVersionUID = 1L;
 
     SlotMovedException(int slot) {
-        super("slot " + slot + " has become another shard's");
+        super("slot " + slot + " has moved to another shard");
     }
 }

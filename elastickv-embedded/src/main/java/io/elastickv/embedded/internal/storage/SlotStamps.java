@@ -91,7 +91,7 @@ final class SlotStamps {
         while (true) {
             Throwable cause = failure;
             if (cause != null) {
-                throw new StorageException("the replica has failed while it applied a command", cause);
+                throw new StorageException("the replica failed while applying a command", cause);
             }
             if (slot >= movedFrom) {
                 throw new SlotMovedException(slot);

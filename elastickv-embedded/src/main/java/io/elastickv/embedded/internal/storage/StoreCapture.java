@@ -57,7 +57,7 @@ public final class StoreCapture implements AutoCloseable {
             return true;
         }
         bound.exceeded(maxHeldBytes);
-        fail("more than " + maxHeldBytes + " bytes of entries were changed while it was written");
+        fail("more than " + maxHeldBytes + " bytes of entries were changed while the captured state was being written");
         return false;
     }
 
@@ -99,10 +99,10 @@ public final class StoreCapture implements AutoCloseable {
     public void checkAlive() throws CaptureFailedException {
         String why = failure;
         if (why == null && closed) {
-            why = "it was ended";
+            why = "the capture was closed";
         }
         if (why != null) {
-            throw new CaptureFailedException("a checkpoint was given up: " + why);
+            throw new CaptureFailedException("a checkpoint was abandoned: " + why);
         }
     }
 

@@ -103,10 +103,10 @@ public final class StoreLoader implements AutoCloseable {
         /** Checks at the end that all keys were there, and no others. */
         public void end(CheckpointInput in) throws IOException {
             if (misplaced > 0) {
-                throw in.damaged("it has " + misplaced + " keys of other slots than " + file.slots());
+                throw in.damaged("the file contains " + misplaced + " keys outside the slots " + file.slots());
             }
             if (keys != file.keys()) {
-                throw in.damaged("it has " + keys + " keys, the manifest says " + file.keys());
+                throw in.damaged("the file contains " + keys + " keys, but the manifest lists " + file.keys());
             }
         }
     }

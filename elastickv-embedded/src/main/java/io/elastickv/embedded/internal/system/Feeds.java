@@ -91,7 +91,7 @@ public final class Feeds {
                     ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(ByteWriter.encode(keys)));
             return new UUID(hash.getLong(), hash.getLong());
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is missing, although every Java platform must provide it", e);
         }
     }
 

@@ -26,7 +26,7 @@ final class KeyTurns {
     synchronized CompletableFuture<List<Boolean>> take(Set<Bytes> keys, CompletableFuture<Boolean> end) {
         CompletableFuture<List<Boolean>> before =
                 Futures.all(keys.stream().flatMap(key -> Stream.ofNullable(last.put(key, end))));
-        Futures.ignore(end.thenRun(() -> forget(keys, end)), "ending a turn");
+        Futures.ignore(end.thenRun(() -> forget(keys, end)), "releasing a transaction's place in the key queues");
         return before;
     }
 

@@ -51,7 +51,7 @@ final class TransactionAttempt implements Transaction {
 
     private byte[] use(Bytes key, int valueBytes) {
         if (over) {
-            throw new IllegalStateException("the transaction is over: use it only inside its body");
+            throw new IllegalStateException("the transaction has ended; use the Transaction object only inside the transaction body");
         }
         bytes += valueBytes + (keys.add(key) ? key.length() : 0);
         checkSize(keys.size(), bytes);
@@ -64,8 +64,7 @@ final class TransactionAttempt implements Transaction {
 
     static void checkSize(int keys, long bytes) {
         if (keys > MAX_KEYS || bytes > MAX_BYTES) {
-            throw ApiMapping.invalid(keys + " keys and " + bytes + " bytes: a transaction has at most " + MAX_KEYS
-                    + " and " + MAX_BYTES);
+            throw ApiMapping.invalid("the transaction uses " + keys + " keys and " + bytes + " bytes, but the limits are " + MAX_KEYS + " keys and " + MAX_BYTES + " bytes; split it into smaller transactions");
         }
     }
 
@@ -76,7 +75,7 @@ final class TransactionAttempt implements Transaction {
                 || !reads.read(
                         asked.stream().filter(key -> !writes.containsKey(key)).toList())) {
             spoilt = true;
-            throw new CancellationException("what the transaction has read has changed; it is run again");
+            throw new CancellationException("a key that the transaction read has changed; let this" + " exception propagate so that the transaction is retried");
         }
         Map<Bytes, Bytes> values = new LinkedHashMap<>();
         for (Bytes key : asked) {
@@ -123,7 +122,7 @@ final class TransactionAttempt implements Transaction {
         if (map instanceof StoreMap<K, V> own) {
             return own;
         }
-        throw new IllegalArgumentException("map " + map.name() + " is not one that a node has made");
+        throw new IllegalArgumentException("map " + map.name() + " was not created by an Elastickv node; pass a map obtained from the node");
     }
 
     @Override
@@ -166,7 +165,7 @@ final class TransactionAttempt implements Transaction {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (ExecutionException e) {
-                throw new AssertionError("waiting for room does not fail", e);
+                throw new AssertionError("waiting for eviction from a bounded map failed unexpectedly", e);
             }
         });
     }

@@ -26,7 +26,7 @@ class AdmissionTest {
         ShardOperation third = operation();
         assertThat(admission.take(third, 1)).isFalse();
         OverloadedException refusal = admission.refusal();
-        assertThat(refusal).hasMessage("this node has 2 operations of 2 bytes under way; admitted are 2 of 1000 bytes");
+        assertThat(refusal).hasMessage("this node has 2 operations (2 bytes) in flight; admitted are 2 of 1000 bytes");
         assertThat(refusal.retryAfter()).isPositive();
         admission.release(third);
         assertThat(admission.operations()).as("who was refused holds nothing").isEqualTo(2);

@@ -54,7 +54,7 @@ class GatherTest {
         gather.<Integer>part(collected::add).failure(new UnavailableException("no leader"));
         assertThat(told.failure())
                 .isInstanceOf(OutcomeUnknownException.class)
-                .hasMessage("1 parts of the operation took effect and another did not: no leader")
+                .hasMessage("the operation was applied only in part: 1 of its parts" + " took effect, but another part failed: no leader")
                 .hasCauseInstanceOf(UnavailableException.class);
     }
 

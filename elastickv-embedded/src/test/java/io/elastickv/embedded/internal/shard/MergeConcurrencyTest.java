@@ -165,7 +165,7 @@ class MergeConcurrencyTest {
             }
             checkpoints.incrementAndGet();
         } catch (CaptureFailedException e) {
-            assertThat(e).hasMessageContaining("given up");
+            assertThat(e).hasMessageContaining("abandoned");
         }
     }
 

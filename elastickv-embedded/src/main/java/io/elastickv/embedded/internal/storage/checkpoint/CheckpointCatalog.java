@@ -75,7 +75,7 @@ final class CheckpointCatalog {
                 present.put(name, numberOf(name));
                 lastNumber = Math.max(lastNumber, numberOf(name));
             } else {
-                LOG.warn("{}: not a file of a checkpoint, ignored", directory.resolve(name));
+                LOG.warn("ignoring {} because it is not a checkpoint file", directory.resolve(name));
             }
         }
         List<CheckpointManifest> all = new ArrayList<>(manifests.values());
@@ -108,14 +108,14 @@ final class CheckpointCatalog {
         Path path = directory.resolve(name);
         Long index = indexOf(name);
         if (index == null) {
-            LOG.warn("{}: not a file of a checkpoint, ignored", path);
+            LOG.warn("ignoring {} because it is not a checkpoint file", path);
             return;
         }
         try {
             CheckpointManifest manifest = CheckpointManifest.decode(readManifest(path));
             if (manifest.index() != index || manifest.group() != groupId) {
                 throw new MalformedCheckpointException(
-                        0, "the manifest of index " + manifest.index() + " of " + GroupName.of(manifest.group()));
+                        0, "the file contains the wrong manifest: index " + manifest.index() + " of " + GroupName.of(manifest.group()));
             }
             for (CheckpointFile file : manifest.files()) {
                 lastNumber = Math.max(lastNumber, file.number());
@@ -124,7 +124,7 @@ final class CheckpointCatalog {
         } catch (MalformedCheckpointException e) {
             if (e.isNewer()) {
                 throw new IOException("checkpoint file " + path + ": " + e.getMessage()
-                        + "; start the version of the software that wrote it, or a later one");
+                        + "; start the node with the library version that wrote the file, or with a later version");
             }
             damagedManifests.add(index);
             addDamage("checkpoint file " + path + ", offset " + e.offset() + ": " + e.getMessage());
@@ -135,12 +135,12 @@ final class CheckpointCatalog {
         try (NodeFile file = files.openForReading(path)) {
             long size = file.size();
             if (size > CheckpointManifest.MAX_BYTES) {
-                throw new MalformedCheckpointException(0, "a manifest of " + size + " bytes");
+                throw new MalformedCheckpointException(0, "the manifest is too large (" + size + " bytes)");
             }
             ByteBuffer bytes = ByteBuffer.allocate((int) size);
             while (bytes.hasRemaining()) {
                 if (file.read(bytes, bytes.position()) < 0) {
-                    throw new MalformedCheckpointException(bytes.position(), "the file ends early");
+                    throw new MalformedCheckpointException(bytes.position(), "the file is truncated");
                 }
             }
             return bytes.array();
@@ -158,9 +158,9 @@ final class CheckpointCatalog {
                     continue;
                 }
                 offset = Math.min(size, file.length());
-                what = "it has " + size + " bytes, the manifest says " + file.length();
+                what = "the file has " + size + " bytes, but the manifest lists " + file.length();
             } catch (NoSuchFileException e) {
-                what = "it is missing";
+                what = "the file is missing";
             }
             exclude(manifest);
             addDamage("checkpoint file " + path + ", offset " + offset + ": " + what);
@@ -206,13 +206,13 @@ final class CheckpointCatalog {
     /** Begins a write; returns the newest checkpoint. */
     synchronized @Nullable CheckpointManifest beginWrite(long index) {
         if (writing) {
-            throw new IllegalStateException(directory + ": a checkpoint is being written already");
+            throw new IllegalStateException(directory + ": another checkpoint is already being written");
         }
         CheckpointManifest newest =
                 manifests.isEmpty() ? null : manifests.lastEntry().getValue();
         if (newest != null && newest.index() > index) {
             throw new IllegalStateException(
-                    directory + ": a checkpoint of entry " + index + " after that of entry " + newest.index());
+                    directory + ": cannot write a checkpoint at index " + index + " because a newer checkpoint exists at index " + newest.index());
         }
         writing = true;
         return newest;
@@ -300,7 +300,7 @@ final class CheckpointCatalog {
             }
             return true;
         } catch (IOException e) {
-            LOG.debug("{}: left behind for now", file, e);
+            LOG.debug("could not delete {}; the file stays until a later cleanup", file, e);
             return false;
         }
     }
@@ -327,7 +327,7 @@ final class CheckpointCatalog {
                 return file.number();
             }
         }
-        throw new IllegalArgumentException("a checkpoint without sessions");
+        throw new IllegalArgumentException("the checkpoint has no sessions file");
     }
 
     /** Manifests go first, durably: one without its files would look like damage. */

@@ -135,7 +135,7 @@ public final class CheckpointDirectory {
         Path path = directory.resolve(wanted.name());
         if (!catalog.hold(manifest)) {
             throw new CheckpointDamagedException(
-                    directory.resolve(manifest.name()).toString(), 0, "the checkpoint is gone, or known to be damaged");
+                    directory.resolve(manifest.name()).toString(), 0, "the checkpoint was deleted or is known to be damaged");
         }
         try (NodeFile opened = open(path)) {
             CheckpointInput in = new CheckpointInput(opened, path.toString(), groupId, wanted);
@@ -198,7 +198,7 @@ public final class CheckpointDirectory {
         try {
             return files.openForReading(path);
         } catch (NoSuchFileException e) {
-            throw new CheckpointDamagedException(path.toString(), 0, "it is missing");
+            throw new CheckpointDamagedException(path.toString(), 0, "the file is missing");
         }
     }
 
@@ -210,7 +210,7 @@ public final class CheckpointDirectory {
      */
     public Hold hold(CheckpointManifest manifest) {
         if (!catalog.hold(manifest)) {
-            throw new IllegalStateException(directory + ": the checkpoint of entry " + manifest.index() + " is gone");
+            throw new IllegalStateException(directory + ": the checkpoint at index " + manifest.index() + " is not available");
         }
         AtomicBoolean held = new AtomicBoolean(true);
         return new Hold() {
@@ -251,7 +251,7 @@ public final class CheckpointDirectory {
         CheckpointManifest theirs = CheckpointManifest.decode(manifestBytes);
         if (theirs.group() != groupId) {
             throw new IllegalArgumentException(
-                    "a checkpoint of " + GroupName.of(theirs.group()) + " for " + GroupName.of(groupId));
+                    "received a checkpoint of " + GroupName.of(theirs.group()) + ", but this directory belongs to " + GroupName.of(groupId));
         }
         catalog.ensureDirectory();
         StagedCheckpoint begun = new StagedCheckpoint(

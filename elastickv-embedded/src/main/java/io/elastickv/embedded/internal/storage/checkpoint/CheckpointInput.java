@@ -36,7 +36,7 @@ public final class CheckpointInput {
         if (size != expected.length()) {
             throw damagedAt(
                     Math.min(size, expected.length()),
-                    "it has " + size + " bytes, the manifest says " + expected.length());
+                    "the file has " + size + " bytes, but the manifest lists " + expected.length());
         }
         readHeader(group);
     }
@@ -48,13 +48,13 @@ public final class CheckpointInput {
         ofBlock.reset();
         ofBlock.update(block, 0, crcAt);
         if ((long) CheckpointFormat.LONG.get(block, 0) != CheckpointFormat.magicOf(expected.kind())) {
-            throw damagedAt(0, "it does not begin as a file of kind " + expected.kind());
+            throw damagedAt(0, "the file does not start with the magic number for kind " + expected.kind());
         }
         int version = (int) CheckpointFormat.INT.get(block, 8);
         if (version != CheckpointFormat.VERSION) {
             throw damagedAt(
                     8,
-                    "format version " + Integer.toUnsignedString(version) + ", known is " + CheckpointFormat.VERSION);
+                    "unsupported format version " + Integer.toUnsignedString(version) + "; the supported version is " + CheckpointFormat.VERSION);
         }
         if ((int) CheckpointFormat.INT.get(block, crcAt) != (int) ofBlock.getValue()) {
             throw damagedAt(crcAt, "the checksum of the header is wrong");
@@ -67,7 +67,7 @@ public final class CheckpointInput {
                 expected.lastChange()));
         int differs = wanted.mismatch(ByteBuffer.wrap(block, 0, length));
         if (differs >= 0) {
-            throw damagedAt(differs, "it is a file of another group, bucket or time");
+            throw damagedAt(differs, "the file belongs to a different group, bucket or checkpoint");
         }
     }
 
@@ -79,7 +79,7 @@ public final class CheckpointInput {
     /** One byte. */
     public int getByte() throws IOException {
         if (at == end && !nextBlock()) {
-            throw damaged("it ends within a record");
+            throw damaged("the file ends in the middle of a record");
         }
         return block[at++] & 0xff;
     }
@@ -97,14 +97,14 @@ public final class CheckpointInput {
                 return value;
             }
         }
-        throw damaged("a malformed number");
+        throw damaged("a number is malformed");
     }
 
     /** A varint of a number that is not negative and at most {@code max}. */
     public long getNumber(long max) throws IOException {
         long value = getVarint();
         if (value < 0 || value > max) {
-            throw damaged("the number " + Long.toUnsignedString(value) + " where at most " + max + " is possible");
+            throw damaged("found the number " + Long.toUnsignedString(value) + " where at most " + max + " is allowed");
         }
         return value;
     }
@@ -121,7 +121,7 @@ public final class CheckpointInput {
         int to = 0;
         while (to < length) {
             if (at == end && !nextBlock()) {
-                throw damaged("it ends within a record");
+                throw damaged("the file ends in the middle of a record");
             }
             int part = Math.min(length - to, end - at);
             System.arraycopy(block, at, bytes, to, part);
@@ -141,7 +141,7 @@ public final class CheckpointInput {
         while (hasMore()) {
             int keyLength = getLength(CommandLimits.MAX_KEY_BYTES);
             if (keyLength == 0) {
-                throw damaged("an empty key");
+                throw damaged("an entry has an empty key");
             }
             int valueLength = getLength(CommandLimits.MAX_VALUE_BYTES);
             long version = getNumber(Long.MAX_VALUE);
@@ -153,10 +153,10 @@ public final class CheckpointInput {
     /** All must have been read, and be what the manifest means. */
     void expectEnd() throws IOException {
         if (hasMore()) {
-            throw damaged("more than was expected");
+            throw damaged("the file contains more data than expected");
         }
         if ((int) ofFile.getValue() != expected.crc32c()) {
-            throw damagedAt(0, "the checksum of the whole file is not the manifest's");
+            throw damagedAt(0, "the file's checksum does not match the checksum in the manifest");
         }
     }
 
@@ -168,7 +168,7 @@ public final class CheckpointInput {
         read(0, CheckpointFormat.BLOCK_HEADER_BYTES);
         int length = (int) CheckpointFormat.INT.get(block, 0);
         if (length < 0 || length > CheckpointFormat.MAX_BLOCK_BYTES) {
-            throw damagedAt(start, "a block of " + Integer.toUnsignedString(length) + " bytes");
+            throw damagedAt(start, "a block has the invalid length " + Integer.toUnsignedString(length));
         }
         read(CheckpointFormat.BLOCK_HEADER_BYTES, length == 0 ? Long.BYTES : length);
         ofBlock.reset();
@@ -187,7 +187,7 @@ public final class CheckpointInput {
             throw damagedAt(start, "blocks are missing");
         }
         if (position != expected.length()) {
-            throw damagedAt(position, "bytes behind the end");
+            throw damagedAt(position, "there are extra bytes after the end marker");
         }
         atEnd = true;
         return false;
@@ -198,7 +198,7 @@ public final class CheckpointInput {
         while (target.hasRemaining()) {
             int count = file.read(target, position);
             if (count < 0) {
-                throw damagedAt(position, "it ends early");
+                throw damagedAt(position, "the file is truncated");
             }
             position += count;
         }

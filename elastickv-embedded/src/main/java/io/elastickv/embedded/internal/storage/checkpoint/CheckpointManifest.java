@@ -82,16 +82,16 @@ public record CheckpointManifest(
         slots = List.copyOf(slots);
         files = List.copyOf(files);
         if (index < 1 || term < 0 || keys < 0) {
-            throw new IllegalArgumentException("index = " + index + ", term = " + term + ", keys = " + keys);
+            throw new IllegalArgumentException("invalid index, term or key count: index = " + index + ", term = " + term + ", keys = " + keys);
         }
         if (configuration.length > CheckpointFormat.MAX_CONFIGURATION_BYTES
                 || files.size() > CheckpointFormat.MAX_FILES) {
             throw new IllegalArgumentException(
-                    "a configuration of " + configuration.length + " bytes and " + files.size() + " files");
+                    "too many files or too large a configuration: " + configuration.length + " bytes and " + files.size() + " files");
         }
         if (versionOffset < 0 || sessionsVersion < 1) {
             throw new IllegalArgumentException(
-                    "versionOffset = " + versionOffset + ", sessionsVersion = " + sessionsVersion);
+                    "invalid version fields: versionOffset = " + versionOffset + ", sessionsVersion = " + sessionsVersion);
         }
         checkSlots(slots);
         checkFiles(index, keys, files);
@@ -101,7 +101,7 @@ public record CheckpointManifest(
         int last = -1;
         for (SlotSpan span : slots) {
             if (span.first() <= last) {
-                throw new IllegalArgumentException("slots out of order: " + slots);
+                throw new IllegalArgumentException("the slot ranges are out of order: " + slots);
             }
             last = span.last();
         }
@@ -113,21 +113,21 @@ public record CheckpointManifest(
         int others = 0;
         for (CheckpointFile file : files) {
             if (file.length() < 0 || file.keys() < 0 || file.lastChange() < 0 || file.lastChange() > index) {
-                throw new IllegalArgumentException("impossible file " + file);
+                throw new IllegalArgumentException("invalid file description " + file);
             }
             if (file.kind() != CheckpointFile.Kind.BUCKET) {
                 others++;
                 continue;
             }
             if (file.slots().first() <= lastSlot) {
-                throw new IllegalArgumentException("buckets out of order");
+                throw new IllegalArgumentException("the buckets are out of order");
             }
             lastSlot = file.slots().last();
             sum += file.keys();
         }
         if (sum != keys || others != 1) {
             throw new IllegalArgumentException(
-                    keys + " keys, but " + sum + " in the buckets; " + others + " files of sessions");
+                    "expected " + keys + " keys and 1 sessions file, but found " + sum + " keys and " + others + " sessions files");
         }
     }
 
@@ -212,11 +212,11 @@ public record CheckpointManifest(
      */
     public static CheckpointManifest decode(byte[] bytes) {
         if (bytes.length < FIXED_BYTES + Integer.BYTES) {
-            throw new MalformedCheckpointException(bytes.length, "a manifest ends early");
+            throw new MalformedCheckpointException(bytes.length, "the manifest is truncated");
         }
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (in.getLong() != CheckpointFormat.MANIFEST_MAGIC) {
-            throw new MalformedCheckpointException(0, "no manifest of a checkpoint");
+            throw new MalformedCheckpointException(0, "the file is not a checkpoint manifest");
         }
         int crcOffset = bytes.length - Integer.BYTES;
         boolean isWhole = in.getInt(crcOffset) == crc(bytes, crcOffset);
@@ -224,7 +224,7 @@ public record CheckpointManifest(
         if (version < CheckpointFormat.VERSION || version > SESSIONS_VERSION) {
             throw new MalformedCheckpointException(
                     Long.BYTES,
-                    "a manifest of version " + Integer.toUnsignedString(version) + ", known are "
+                    "the manifest has format version " + Integer.toUnsignedString(version) + ", but the supported versions are "
                             + CheckpointFormat.VERSION + " to " + SESSIONS_VERSION,
                     isWhole);
         }
@@ -232,15 +232,15 @@ public record CheckpointManifest(
         if (size != bytes.length) {
             throw new MalformedCheckpointException(
                     LENGTH_OFFSET,
-                    "a manifest of " + Integer.toUnsignedString(size) + " bytes, but there are " + bytes.length);
+                    "the manifest declares " + Integer.toUnsignedString(size) + " bytes, but has " + bytes.length);
         }
         if (!isWhole) {
-            throw new MalformedCheckpointException(crcOffset, "the checksum of a manifest is wrong");
+            throw new MalformedCheckpointException(crcOffset, "the checksum of the manifest is wrong");
         }
         try {
             return decodeBody(in, crcOffset, version);
         } catch (IllegalArgumentException e) {
-            throw new MalformedCheckpointException(in.position(), "a manifest with " + e.getMessage());
+            throw new MalformedCheckpointException(in.position(), "the manifest is invalid: " + e.getMessage());
         }
     }
 
@@ -256,7 +256,7 @@ public record CheckpointManifest(
         int fileCount = in.getInt();
         boolean merging = version >= MERGING_VERSION;
         if (merging && end - in.position() < MERGING_BYTES + SESSIONS_BYTES) {
-            throw new IllegalArgumentException("an early end");
+            throw new IllegalArgumentException("the data is truncated");
         }
         long versionOffset = merging ? in.getLong() : 0;
         GivenSlots given = merging ? given(in) : null;
@@ -266,7 +266,7 @@ public record CheckpointManifest(
                 || fileCount < 0
                 || (long) spanCount * SPAN_BYTES + configurationLength + (long) fileCount * FILE_BYTES
                         != end - in.position()) {
-            throw new IllegalArgumentException("parts that do not add up to its length");
+            throw new IllegalArgumentException("the sizes of the sections do not add up to the total length");
         }
         List<SlotSpan> slots = new ArrayList<>(spanCount);
         for (int i = 0; i < spanCount; i++) {
@@ -301,7 +301,7 @@ public record CheckpointManifest(
                 given,
                 sessionsVersion);
         if (manifest.version() != version) {
-            throw new IllegalArgumentException("another version than it needs");
+            throw new IllegalArgumentException("the format version does not match the contents");
         }
         return manifest;
     }
@@ -313,7 +313,7 @@ public record CheckpointManifest(
         int to = in.getInt();
         long versionFloor = in.getLong();
         if (there < 0 || there > 1 || to < 0) {
-            throw new IllegalArgumentException("slots given away that make no sense");
+            throw new IllegalArgumentException("the record of the slots handed to another shard is invalid");
         }
         return there == 0 ? null : new GivenSlots(epoch, slots, to, versionFloor);
     }
@@ -328,7 +328,7 @@ public record CheckpointManifest(
                 return kind;
             }
         }
-        throw new IllegalArgumentException("a file of kind " + code);
+        throw new IllegalArgumentException("unknown file kind " + code);
     }
 
     private static int crc(byte[] bytes, int length) {

@@ -60,11 +60,11 @@ public final class CheckpointWrite {
      */
     public boolean step() throws IOException {
         if (ended) {
-            throw new IllegalStateException("the write has ended");
+            throw new IllegalStateException("the checkpoint write has already ended");
         }
         String failure = source.failure();
         if (failure != null) {
-            throw new CaptureFailedException("a checkpoint was given up: " + failure);
+            throw new CaptureFailedException("a checkpoint was abandoned: " + failure);
         }
         List<CheckpointSource.Part> parts = left;
         if (parts == null) {

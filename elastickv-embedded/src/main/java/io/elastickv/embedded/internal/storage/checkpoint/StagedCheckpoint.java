@@ -55,7 +55,7 @@ public final class StagedCheckpoint {
             byte[] theirBytes,
             int pieceBytes) {
         if (pieceBytes < 1) {
-            throw new IllegalArgumentException("pieceBytes = " + pieceBytes);
+            throw new IllegalArgumentException("pieceBytes = " + pieceBytes + ": must be positive");
         }
         this.files = files;
         this.directory = directory;
@@ -64,7 +64,7 @@ public final class StagedCheckpoint {
         this.pieceBytes = pieceBytes;
         for (CheckpointFile file : theirs.files()) {
             if (file.length() > (long) Integer.MAX_VALUE * pieceBytes) {
-                throw new MalformedCheckpointException(0, "a file of " + file.length() + " bytes");
+                throw new MalformedCheckpointException(0, "a file is too large (" + file.length() + " bytes)");
             }
         }
         List<CheckpointFile> own = new ArrayList<>();
@@ -138,12 +138,12 @@ public final class StagedCheckpoint {
     public synchronized void write(int file, long offset, ByteBuffer bytes) throws IOException {
         checkGoingOn();
         if (file < 0 || file >= received.size() || offset < 0 || offset % pieceBytes != 0) {
-            throw new IllegalArgumentException("no piece: file " + file + ", offset " + offset);
+            throw new IllegalArgumentException("invalid position for a snapshot chunk: file " + file + ", offset " + offset);
         }
         long number = offset / pieceBytes;
         if (number >= pieceCount(file) || piece(file, (int) number).length() != bytes.remaining()) {
             throw new IllegalArgumentException(
-                    "no whole piece: file " + file + ", offset " + offset + ", " + bytes.remaining() + " bytes");
+                    "the data is not exactly one snapshot chunk: file " + file + ", offset " + offset + ", " + bytes.remaining() + " bytes");
         }
         if (received.get(file).get((int) number)) {
             return;
@@ -188,7 +188,7 @@ public final class StagedCheckpoint {
         checkGoingOn();
         if (nextMissing() != null) {
             throw new IllegalStateException(
-                    "pieces are missing: " + receivedBytes + " of " + manifest.totalBytes() + " bytes are here");
+                    "the snapshot is incomplete: " + receivedBytes + " of " + manifest.totalBytes() + " bytes were received");
         }
         for (int file = 0; file < received.size(); file++) {
             NodeFile written = open(file);
@@ -221,7 +221,7 @@ public final class StagedCheckpoint {
             throw new CheckpointDamagedException(
                     directory.resolve(expected.name()).toString(),
                     0,
-                    "what was received is not what the manifest says: " + position + " bytes with another checksum");
+                    "the " + position + " received bytes do not match the length and checksum in the manifest");
         }
     }
 
@@ -264,7 +264,7 @@ public final class StagedCheckpoint {
 
     private void checkGoingOn() {
         if (ended) {
-            throw new IllegalStateException("the transfer has ended");
+            throw new IllegalStateException("the snapshot transfer has already ended");
         }
     }
 }

@@ -184,7 +184,7 @@ final class ChronicleBucket implements Bucket {
         try {
             StoredValue value = load(large);
             if (value == null) {
-                throw new StorageException("part of a value that was pinned is missing");
+                throw new StorageException("part of a pinned value is missing");
             }
             return value;
         } finally {
@@ -274,7 +274,7 @@ final class ChronicleBucket implements Bucket {
     private void removePieces(LargeValue large) {
         ChronicleGenerations from = pieces;
         if (from == null) {
-            throw new StorageException("the pieces of a value are missing");
+            throw new StorageException("the chunks of a large value are missing");
         }
         int pieceBytes = options.maxInlineValueBytes();
         for (int at = 0, n = 0; at < large.length(); at += pieceBytes, n++) {

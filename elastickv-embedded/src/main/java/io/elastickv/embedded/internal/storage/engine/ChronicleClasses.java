@@ -43,13 +43,13 @@ final class ChronicleClasses {
         String name = neighbour.getPackageName().replace('.', '/') + '/' + simpleName;
         try (InputStream in = ours.getResourceAsStream(ours.getSimpleName() + ".class")) {
             if (in == null) {
-                LOG.debug("no class file of {}: Chronicle compiles its own", ours);
+                LOG.debug("the class file of {} was not found; Chronicle will compile its own class", ours);
                 return;
             }
             byte[] renamed = rename(in.readAllBytes(), ours.getName().replace('.', '/'), name);
             MethodHandles.privateLookupIn(neighbour, MethodHandles.lookup()).defineClass(renamed);
         } catch (IOException | IllegalAccessException | LinkageError e) {
-            LOG.debug("{} cannot be defined: Chronicle compiles or loads its own", name, e);
+            LOG.debug("cannot define {}; Chronicle will compile or load its own class", name, e);
         }
     }
 
@@ -83,7 +83,7 @@ final class ChronicleClasses {
             case 15 -> 3; // method handle
             case 3, 4, 9, 10, 11, 12, 17, 18 -> 4; // int, float, references, name and type, dynamic
             case LONG, DOUBLE -> 8;
-            default -> throw new IOException("constant of type " + tag);
+            default -> throw new IOException("unknown constant pool tag " + tag);
         };
     }
 }

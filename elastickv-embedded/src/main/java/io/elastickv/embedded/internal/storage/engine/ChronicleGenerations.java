@@ -137,7 +137,7 @@ final class ChronicleGenerations {
             }
         } catch (IllegalStateException | IllegalArgumentException e) {
             throw new StorageException(
-                    "an off-heap map of " + newest.entries + " entries could not take one of " + value.length
+                    "an off-heap map of " + newest.entries + " entries could not store a value of " + value.length
                             + " bytes; the replica must be rebuilt",
                     e);
         }
@@ -355,7 +355,7 @@ final class ChronicleGenerations {
 
     private static <T> T nonNull(@Nullable T value) {
         if (value == null) {
-            throw new StorageException("a key is neither there nor absent");
+            throw new StorageException("Chronicle Map reports a key as neither present nor absent");
         }
         return value;
     }

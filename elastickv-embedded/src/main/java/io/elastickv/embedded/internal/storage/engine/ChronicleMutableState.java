@@ -32,7 +32,7 @@ public final class ChronicleMutableState implements VanillaGlobalMutableState {
     private BytesStore store() {
         BytesStore present = store;
         if (present == null) {
-            throw new IllegalStateException("not in memory yet");
+            throw new IllegalStateException("the map's state has not been assigned memory yet");
         }
         return present;
     }

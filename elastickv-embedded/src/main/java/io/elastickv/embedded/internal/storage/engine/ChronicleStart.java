@@ -44,7 +44,7 @@ final class ChronicleStart {
         try {
             Class.forName("net.openhft.affinity.Affinity");
         } catch (ClassNotFoundException | LinkageError e) {
-            LOG.debug("Chronicle goes without the binding of threads to processors", e);
+            LOG.debug("the thread affinity library is not available; Chronicle runs without it", e);
         } finally {
             thread.setContextClassLoader(loader);
         }

@@ -31,7 +31,7 @@ final class HeapBucket implements Bucket {
 
     @Override
     public @Nullable StoredValue load(LargeValue large) {
-        throw new IllegalStateException("this bucket keeps every value in one piece");
+        throw new IllegalStateException("a heap bucket does not store values in chunks");
     }
 
     @Override
@@ -94,17 +94,17 @@ final class HeapBucket implements Bucket {
 
     @Override
     public StoredValue loadPinned(LargeValue large) {
-        throw new IllegalStateException("this bucket keeps every value in one piece");
+        throw new IllegalStateException("a heap bucket does not store values in chunks");
     }
 
     @Override
     public void pin(LargeValue large) {
-        throw new IllegalStateException("this bucket keeps every value in one piece");
+        throw new IllegalStateException("a heap bucket does not store values in chunks");
     }
 
     @Override
     public void unpin(LargeValue large) {
-        throw new IllegalStateException("this bucket keeps every value in one piece");
+        throw new IllegalStateException("a heap bucket does not store values in chunks");
     }
 
     @Override

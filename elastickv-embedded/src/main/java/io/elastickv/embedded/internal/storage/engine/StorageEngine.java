@@ -82,7 +82,7 @@ public enum StorageEngine {
     private static void checkOpen(String... packages) {
         for (String name : packages) {
             if (!Object.class.getModule().isOpen(name, StorageEngine.class.getModule())) {
-                throw new StorageException(message("this JVM keeps java.base/" + name + " closed"));
+                throw new StorageException(message("this JVM does not open the package java.base/" + name));
             }
         }
     }

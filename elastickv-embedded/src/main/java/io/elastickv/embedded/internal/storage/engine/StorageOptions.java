@@ -23,7 +23,7 @@ public record StorageOptions(int slotsPerBucket, int initialEntries, int growthF
         }
         if (initialEntries < 1 || growthFactor < 2) {
             throw new IllegalArgumentException(
-                    "initialEntries = " + initialEntries + ", growthFactor = " + growthFactor + ": too small");
+                    "initialEntries = " + initialEntries + ", growthFactor = " + growthFactor + ": must be at least 1 and 2, respectively");
         }
         if (maxInlineValueBytes < 64 || maxInlineValueBytes > 64 * 1024) {
             throw new IllegalArgumentException(

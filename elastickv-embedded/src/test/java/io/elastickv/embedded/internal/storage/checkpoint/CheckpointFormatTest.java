@@ -213,7 +213,7 @@ class CheckpointFormatTest {
         CheckpointDirectory opened = CheckpointDirectory.open(files.put(manifest, bytes), Path.of("/d"), 7);
         assertThat(opened.damaged())
                 .containsExactly(
-                        "checkpoint file /d/0000000000000001.manifest, offset 8: a manifest of version 4, known are 1"
+                        "checkpoint file /d/0000000000000001.manifest, offset 8:" + " the manifest has format version 4, known are 1"
                                 + " to 3");
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, 76);
@@ -222,8 +222,8 @@ class CheckpointFormatTest {
         assertThatThrownBy(() -> CheckpointDirectory.open(files, Path.of("/d"), 7))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("/d/0000000000000001.manifest")
-                .hasMessageContaining("version 4, known are 1 to 3")
-                .hasMessageContaining("start the version of the software that wrote it");
+                .hasMessageContaining("version 4, but the supported versions are 1 to 3")
+                .hasMessageContaining("start the node with the library version that wrote the file");
     }
 
     @Test
