@@ -22,11 +22,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The callers' entries of a backup. Of its system entries only transactions count: the moment of a backup may lie
- * between a commit and its finish, so what a committed one has prepared replaces what the file has.
+ * Reads the user entries of a backup file. System entries are skipped, except for the entries of transactions. The cut
+ * may fall after a transaction has committed but before its writes were applied to all slots. The prepared writes of a
+ * committed transaction therefore replace the file's entries for the same keys.
  */
 final class BackupContents {
-    /** Sees an entry; the arrays pass to it. */
+    /** Receives the entries. The visitor takes ownership of the arrays. */
     interface Visitor {
         void entry(byte[] key, byte[] value, long expiresAtMillis);
     }
@@ -39,7 +40,7 @@ final class BackupContents {
     private final Map<Bytes, Write> unfinished = new HashMap<>();
     private long millisAboveTokens;
 
-    /** Reads all of the file, and so checks it. */
+    /** Reads the whole file, which also verifies it. */
     BackupContents(NodeFiles files, Path file) {
         this.files = files;
         this.file = file;
@@ -66,7 +67,7 @@ final class BackupContents {
         }
     }
 
-    /** What a file needs for the keys with {@code prefix} to be told from it. */
+    /** Returns the key prefixes that a file must contain so that the keys with {@code prefix} can be read from it. */
     static List<byte[]> prefixesFor(byte[] prefix) {
         return List.of(
                 prefix, ReservedKeys.systemPrefix(ReservedKeys.INTENT), ReservedKeys.systemPrefix(ReservedKeys.COMMIT));
@@ -80,7 +81,7 @@ final class BackupContents {
         }
     }
 
-    /** A time that gives larger fencing tokens than all before the backup. */
+    /** Returns a time from which fencing tokens are larger than every token that was issued before the backup. */
     long millisAboveTokens() {
         return millisAboveTokens;
     }
@@ -89,7 +90,7 @@ final class BackupContents {
         return info;
     }
 
-    /** A key that was changed during the export may be there twice, with the same value. */
+    /** Visits every user entry. A key that changed during the export may be visited twice with the same value. */
     void forEach(Visitor visitor) {
 
         BackupInfo again = read((key, value, expiresAtMillis) -> {
@@ -100,7 +101,7 @@ final class BackupContents {
         unfinished.values().forEach(write -> finish(write, visitor));
         if (!again.equals(info)) {
             throw new InvalidRequestException(
-                    InvalidRequestException.Reason.DAMAGED, "file " + file + ": it changed while it was read");
+                    InvalidRequestException.Reason.DAMAGED, "file " + file + ": the file changed while it was being read");
         }
     }
 

@@ -6,14 +6,14 @@ import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of a backup, version 1; described in {@code docs/formats.md}, pinned by a golden test. All numbers are
- * big-endian. The CRC is CRC-32C. There is no byte that is not covered by one.
+ * Version 1 of the backup file format. The format is described in {@code docs/formats.md} and pinned by a golden test.
+ * All numbers are big-endian, and every byte is covered by a CRC-32C checksum.
  */
 final class BackupFormat {
 
     static final int VERSION = 1;
 
-    /** "EKVBAK\r\n": the line end shows a transfer in text mode. */
+    /** "EKVBAK\r\n". The line ending reveals a file that was corrupted by a text-mode transfer. */
     static final long MAGIC = 0x454b5642414b0d0aL;
 
     static final int HEADER_BYTES = 64;
@@ -26,18 +26,17 @@ final class BackupFormat {
     static final int TYPE_ENTRIES = 1;
     static final int TYPE_END = 2;
 
-    /** An entry's lengths and expiry time. */
+    /** The size of an entry's key length, value length and expiry time. */
     static final int ENTRY_HEADER_BYTES = 16;
 
     /**
-     * A block ends with the entry that reaches this, so that one damaged byte costs no more than one small read to
-     * find.
+     * A block ends with the entry that brings it to this size. A damaged byte can thus be found with one small read.
      */
     static final int BLOCK_TARGET_BYTES = 256 << 10;
 
     static final int MAX_ENTRY_BYTES = ENTRY_HEADER_BYTES + Limits.MAX_KEY_BYTES + Limits.MAX_VALUE_BYTES;
 
-    /** What is below the target and one largest entry. */
+    /** The largest possible payload: a block just below the target size, plus one entry of the maximum size. */
     static final int MAX_PAYLOAD_BYTES = BLOCK_TARGET_BYTES + MAX_ENTRY_BYTES;
 
     static final int CUT_BYTES = 44;
@@ -48,20 +47,20 @@ final class BackupFormat {
     private BackupFormat() {}
 
     /**
-     * The head of a file.
+     * The header of a backup file.
      *
      * @param clusterId 32 hexadecimal digits
      * @param takenAtMillis milliseconds since 1970
-     * @param salt random; every block repeats it, so that a block of another backup is not taken for one of this
-     * @param shards how many
+     * @param salt a random number that every block repeats, so that a block from another backup is detected
+     * @param shards the number of shards
      */
     record Header(String clusterId, long takenAtMillis, long salt, int shards) {}
 
     /**
-     * The head of a block.
+     * The header of a block.
      *
-     * @param number counted over the whole file, from 0
-     * @param shard whose entries these are; -1 in the last block
+     * @param number the position of the block in the file, counted from 0
+     * @param shard the shard that the entries belong to, or -1 in the last block
      */
     record BlockHeader(int type, long number, long salt, int shard, int entries, int payloadBytes, int payloadCrc) {}
 
@@ -78,7 +77,7 @@ final class BackupFormat {
                 .putInt(crc(crc, target, start, HEADER_BYTES - 4));
     }
 
-    /** The header at the beginning of {@code source}, whose CRC has been checked. */
+    /** Decodes the file header at the start of {@code source}. The caller must have checked the CRC. */
     static Header header(ByteBuffer source) {
         byte[] clusterId = new byte[CLUSTER_ID_BYTES];
         source.get(16, clusterId);
@@ -99,7 +98,7 @@ final class BackupFormat {
                 .putInt(crc(crc, target, start, BLOCK_HEADER_BYTES - 4));
     }
 
-    /** The block header at the beginning of {@code source}, whose CRC has been checked. */
+    /** Decodes the block header at the start of {@code source}. The caller must have checked the CRC. */
     static BlockHeader blockHeader(ByteBuffer source) {
         return new BlockHeader(
                 source.getInt(4),

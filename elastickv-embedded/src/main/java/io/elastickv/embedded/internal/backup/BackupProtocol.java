@@ -12,20 +12,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The RPC messages between an exporting node and the shards' leaders. Every request begins with {@code version u8 |
- * export i64 | shard i32}, every answer with {@code version u8 | granted u8}; one that is not granted goes on with
- * {@code term i64 | leader text | reason text}, a text being its length in bytes (u16) and UTF-8.
+ * The RPC messages between an exporting node and the shard leaders.
  *
- * <pre>
- * prepare:                     answer: as freeze      does it lead, and has it a majority?
- * freeze:  lease ms i32        answer: term i64 | index i64 | log time i64 | ranges u16, each: first u16, last u16
- *                                                                               stand still, and hold the state
- * release:                     answer: as freeze      it stood still until now, and led; writes go on, the
- *                      state is kept
- * fetch:   first block i64     answer: state u8 (0 more to come, 1 all) | blocks i64 | entries i64 (both: if all)
- *                                      | count i32, each: entries i32, CRC i32, length i32, payload
- * end:                         answer: nothing       the state is of no more use
- * </pre>
+ * <p>Every request is {@code version u8 | export i64 | shard i32 | argument i64 | key prefix}. Every response except
+ * that to <i>end</i> starts with {@code version u8 | granted u8}. A refusal continues with {@code term i64 | leader
+ * text | reason text}, where a text is a length in bytes (u16) followed by UTF-8.
+ *
+ * <ul>
+ * <li><i>prepare</i> checks that the replica is the leader and can reach a majority. The response has the same layout
+ * as for <i>freeze</i>.
+ * <li><i>freeze</i> pauses the shard's writes and captures its state. The argument is the freeze timeout in
+ * milliseconds. The response is {@code term i64 | index i64 | log time i64 | range count u16}, followed by {@code first
+ * u16 | last u16} for each slot range.
+ * <li><i>release</i> resumes writes and keeps the captured state. The request is granted only if the replica stayed
+ * frozen and remained the leader. The response has the same layout as for <i>freeze</i>.
+ * <li><i>fetch</i> reads blocks. The argument is the number of the first block. The response is {@code complete u8 |
+ * total blocks i64 | total entries i64 | count i32}, followed by {@code entries i32 | CRC i32 | length i32 | payload}
+ * for each block. The totals are final only if {@code complete} is 1.
+ * <li><i>end</i> discards the captured state. The response is empty.
+ * </ul>
  */
 final class BackupProtocol {
 
@@ -35,7 +40,7 @@ final class BackupProtocol {
     static final int METHOD_FETCH = 43;
     static final int METHOD_END = 44;
 
-    /** In place of a block's number: only keeps the export from being given up. */
+    /** A block number that fetches nothing and only keeps the export from expiring. */
     static final long NO_BLOCK = -1;
 
     private static final int VERSION = 2;
@@ -44,10 +49,10 @@ final class BackupProtocol {
     private BackupProtocol() {}
 
     /**
-     * A request.
+     * A request to a shard leader.
      *
-     * @param argument the lease in ms, or the first block wanted
-     * @param prefix of the keys that are wanted; the rest of the message, from cluster version 2 on
+     * @param argument the freeze timeout in milliseconds, or the number of the first block to fetch
+     * @param prefix the prefix of the keys to export, which fills the rest of the message (since cluster version 2)
      */
     record Request(long export, int shard, long argument, Bytes prefix) {
         Request(long export, int shard, long argument) {
@@ -55,25 +60,28 @@ final class BackupProtocol {
         }
     }
 
-    /** What was asked for is not to be had. */
+    /** The response to a request that was not granted. */
     record Refusal(long term, @Nullable String leader, String reason) {}
 
-    /** Where a shard stands still, and what it owns there; all but the term only after a freeze. */
+    /**
+     * The log position at which a shard is frozen, and the slots that the shard owns at that position. Only the
+     * response to a freeze request sets the fields other than the term.
+     */
     record Standing(long term, long index, long logTimeMillis, List<SlotRange> slots) {
 
-        /** One that leads. */
+        /** Returns a response that only confirms leadership in {@code term}. */
         static Standing of(long term) {
             return new Standing(term, 0, 0, List.of());
         }
     }
 
     /**
-     * Blocks of a shard.
+     * The response to a fetch request.
      *
-     * @param complete whether all of the shard's blocks are known by now
-     * @param totalBlocks how many, if complete
-     * @param totalEntries in all of them, if complete
-     * @param blocks consecutive ones from the one asked for on; possibly none
+     * @param complete whether the leader has finished writing the shard's blocks
+     * @param totalBlocks the total number of blocks, if complete
+     * @param totalEntries the total number of entries in all blocks, if complete
+     * @param blocks consecutive blocks, starting with the requested block; may be empty
      */
     record Fetched(boolean complete, long totalBlocks, long totalEntries, List<EntryBlock> blocks) {}
 
@@ -112,7 +120,7 @@ final class BackupProtocol {
         });
     }
 
-    /** The parts of an answer. */
+    /** Encodes a fetch response as a sequence of byte arrays. */
     static byte[][] encode(Fetched fetched) {
         List<byte[]> parts = new ArrayList<>();
         parts.add(ByteWriter.encode(out -> {
@@ -130,9 +138,9 @@ final class BackupProtocol {
     }
 
     /**
-     * Reads whether what was asked for is granted; {@code answer} then stands behind that.
+     * Reads whether the request was granted, and advances {@code answer} past the bytes that were read.
      *
-     * @return null if it is
+     * @return the refusal, or null if the request was granted
      */
     static @Nullable Refusal refusal(ByteBuffer answer) {
         if (ByteReader.decodeNext(
@@ -170,7 +178,7 @@ final class BackupProtocol {
         int crc = in.getInt();
         int length = in.getInt();
         if (length > BackupFormat.MAX_PAYLOAD_BYTES) {
-            throw new MalformedMessageException("a block of " + length + " bytes");
+            throw new MalformedMessageException("a block is too large (" + length + " bytes)");
         }
         return new EntryBlock(entries, crc, ByteBuffer.wrap(in.getRaw(length)));
     }

@@ -22,8 +22,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one backup from its beginning to its end. Whatever is not exactly as it was written is refused, with the
- * offset; lengths are checked before memory is taken. Not thread-safe.
+ * Reads a backup file from start to end. Any corruption is reported with its file offset. Lengths are validated before
+ * memory is allocated. Not thread-safe.
  */
 final class BackupReader implements AutoCloseable {
 
@@ -41,10 +41,10 @@ final class BackupReader implements AutoCloseable {
     }
 
     /**
-     * Opens a file.
+     * Opens a backup file.
      *
-     * @throws InvalidRequestException if it is missing
-     * @throws java.io.UncheckedIOException if it cannot be read
+     * @throws InvalidRequestException if the file does not exist
+     * @throws java.io.UncheckedIOException if the file cannot be read
      */
     static BackupReader open(NodeFiles files, Path path) {
         try {
@@ -63,11 +63,11 @@ final class BackupReader implements AutoCloseable {
     }
 
     /**
-     * Reads all of it, once.
+     * Reads the whole file. May be called only once.
      *
-     * @param blocks is shown each block of entries, which has been checked; whether all of the file is sound is known
-     *     only when this returns
-     * @throws InvalidRequestException {@code DAMAGED} or {@code UNSUPPORTED}
+     * @param blocks receives each block of entries after the block has been verified. The file as a whole is known to
+     *     be intact only when this method returns.
+     * @throws InvalidRequestException with reason {@code DAMAGED} or {@code UNSUPPORTED}
      * @throws java.io.UncheckedIOException if the file cannot be read
      */
     BackupInfo read(Consumer<EntryBlock> blocks) {
@@ -104,18 +104,18 @@ final class BackupReader implements AutoCloseable {
         }
     }
 
-    /** The time of the shard that was furthest ahead; known after {@link #read}. */
+    /** Returns the latest log time of any shard in the backup. Valid after {@link #read}. */
     long latestMillis() {
         return latestMillis;
     }
 
     private Header readHeader() {
         if (size < BackupFormat.HEADER_BYTES) {
-            throw damaged(size, "the file ends within its header; it is no backup, or was cut short");
+            throw damaged(size, "the file ends inside its header, so it is truncated or is not a backup");
         }
         ByteBuffer bytes = readBytes(BackupFormat.HEADER_BYTES);
         if (bytes.getLong(0) != BackupFormat.MAGIC) {
-            throw damaged(0, "this is no backup: it does not begin as one");
+            throw damaged(0, "the file is not a backup because it does not start with the magic number");
         }
         if (bytes.getInt(60) != BackupFormat.crc(crc, bytes, 0, 60)) {
             throw damaged(0, "the header does not match its checksum");
@@ -125,12 +125,12 @@ final class BackupReader implements AutoCloseable {
         if (version != BackupFormat.VERSION || flags != 0) {
             throw new InvalidRequestException(
                     Reason.UNSUPPORTED,
-                    "file " + path + ": has format version " + version + " (flags " + flags + "), known is version "
-                            + BackupFormat.VERSION + "; use the version of the library that wrote it, or a newer one");
+                    "file " + path + ": has format version " + version + " (flags " + flags + "), but this library supports version "
+                            + BackupFormat.VERSION + "; use the library version that wrote the file, or a newer one");
         }
         Header header = BackupFormat.header(bytes);
         if (header.shards() < 1 || header.shards() > KeySlot.COUNT) {
-            throw damaged(0, "the header says that there are " + header.shards() + " shards");
+            throw damaged(0, "the header has the invalid shard count " + header.shards());
         }
         return header;
     }
@@ -138,7 +138,7 @@ final class BackupReader implements AutoCloseable {
     private BlockHeader readBlockHeader(Header header, long number) {
         long at = position;
         if (size - at < BackupFormat.BLOCK_HEADER_BYTES) {
-            throw damaged(size, "the file was cut short: its end is missing");
+            throw damaged(size, "the file is truncated: the end block is missing");
         }
         ByteBuffer bytes = readBytes(BackupFormat.BLOCK_HEADER_BYTES);
         if (bytes.getInt(0) != BackupFormat.BLOCK_MAGIC
@@ -150,8 +150,8 @@ final class BackupReader implements AutoCloseable {
             throw damaged(
                     at,
                     block.salt() == header.salt()
-                            ? "block " + block.number() + " stands where block " + number + " belongs"
-                            : "block " + number + " is one of another backup");
+                            ? "found block " + block.number() + " instead of block " + number
+                            : "block " + number + " belongs to another backup");
         }
         boolean end = block.type() == BackupFormat.TYPE_END;
         int most = end
@@ -163,11 +163,11 @@ final class BackupReader implements AutoCloseable {
                 || block.entries() < 0) {
             throw damaged(
                     at,
-                    "block " + number + " of type " + block.type() + " with " + block.entries() + " entries in "
+                    "block " + number + " has an invalid header: type " + block.type() + " with " + block.entries() + " entries in "
                             + block.payloadBytes() + " bytes");
         }
         if (block.payloadBytes() > size - position) {
-            throw damaged(size, "the file was cut short: it ends within block " + number);
+            throw damaged(size, "the file is truncated inside block " + number);
         }
         return block;
     }
@@ -178,7 +178,7 @@ final class BackupReader implements AutoCloseable {
         long claimedBytes = end.getLong();
         int shards = end.getInt();
         if (shards != header.shards() || end.remaining() != shards * BackupFormat.CUT_BYTES) {
-            throw damaged(at, "the end lists " + shards + " shards, the header says " + header.shards());
+            throw damaged(at, "the end block lists " + shards + " shards, but the header lists " + header.shards());
         }
         Set<Integer> seen = new HashSet<>();
         for (int i = 0; i < shards; i++) {
@@ -189,17 +189,17 @@ final class BackupReader implements AutoCloseable {
                 throw damaged(
                         at,
                         "shard " + cut.shard() + " has " + counted.entries + " entries in " + counted.blocks
-                                + " blocks, the end says " + cut.entries() + " in " + cut.blocks());
+                                + " blocks, but the end block lists " + cut.entries() + " in " + cut.blocks());
             }
         }
         if (claimedEntries != entries || claimedBytes != payloadBytes || !seen.containsAll(counts.keySet())) {
             throw damaged(
                     at,
-                    "there are " + entries + " entries in " + payloadBytes + " bytes, the end says " + claimedEntries
+                    "there are " + entries + " entries in " + payloadBytes + " bytes, but the end block lists " + claimedEntries
                             + " in " + claimedBytes);
         }
         if (position != size) {
-            throw damaged(position, (size - position) + " bytes behind the end of the backup");
+            throw damaged(position, (size - position) + " extra bytes follow the end of the backup");
         }
     }
 
@@ -208,7 +208,7 @@ final class BackupReader implements AutoCloseable {
         ByteBuffer bytes = readBytes(length);
         if (BackupFormat.crc(crc, bytes, 0, length) != expectedCrc) {
             throw damaged(
-                    at, what + " does not match its checksum: some of the " + length + " bytes from there on changed");
+                    at, what + " does not match its checksum: the damage is in the " + length + " bytes from this offset");
         }
         return bytes;
     }
@@ -219,7 +219,7 @@ final class BackupReader implements AutoCloseable {
             while (bytes.hasRemaining()) {
                 int count = file.read(bytes, position);
                 if (count < 0) {
-                    throw damaged(position, "the file has become shorter while it was read");
+                    throw damaged(position, "the file was truncated while it was being read");
                 }
                 position += count;
             }
@@ -232,7 +232,7 @@ final class BackupReader implements AutoCloseable {
     private InvalidRequestException damaged(long offset, @Nullable String what) {
         return new InvalidRequestException(
                 Reason.DAMAGED,
-                "file " + path + " at offset " + offset + ": " + what + "; take another copy of the backup");
+                "file " + path + " at offset " + offset + ": " + what + "; use another copy of the backup");
     }
 
     @Override

@@ -34,23 +34,29 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The backups of a node: what its callers ask for, and what other nodes ask of its replicas. Thread-safe. */
+/**
+ * Implements {@link Backups} for a node, and serves the export requests that other nodes send to this node's replicas.
+ * Thread-safe.
+ */
 public final class BackupService implements Backups, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupService.class);
 
-    /** Two segments of the log: room enough for it to go on while somebody is told that the disk is full. */
+    /**
+     * The disk space that exports leave free. Two log segments let the log continue while the operator is notified that
+     * the disk is full.
+     */
     private static final long RESERVE_BYTES = 128L << 20;
 
     private static final long MAX_TIMEOUT_DAYS = 365;
 
     /**
-     * What the service knows of its node.
+     * The parts of the node that the service uses.
      *
-     * @param name of the node
-     * @param routes null until the cluster has formed
-     * @param clusterId empty until then
-     * @param shards the replicas of this node
-     * @param dataDirectory where the node keeps its data; null if it keeps none
+     * @param name the name of the node
+     * @param routes supplies the route table, or null until the cluster has formed
+     * @param clusterId supplies the cluster ID, which is empty until the cluster has formed
+     * @param shards looks up this node's replica of a shard
+     * @param dataDirectory the node's data directory, or null if the node stores no data
      */
     public record Node(
             String name,
@@ -69,7 +75,7 @@ public final class BackupService implements Backups, AutoCloseable {
     private final @Nullable ExportServer server;
     private volatile boolean closed;
 
-    /** A service; if the node keeps data, it answers other nodes from now on. */
+    /** Creates the service. If the node stores data, the service immediately starts to serve other nodes. */
     public BackupService(Node node) {
         this.node = node;
         this.writer = new ThreadPoolExecutor(1, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
@@ -84,7 +90,7 @@ public final class BackupService implements Backups, AutoCloseable {
         } else {
             server = new ExportServer(
                     node.shards,
-                    new ShardExport.Desk(
+                    new ShardExport.SpoolContext(
                             files, data.resolve("export"), writer, () -> usableBytes(data), RESERVE_BYTES));
             server.deleteLeftovers();
             server.register(node.rpc::register);
@@ -95,7 +101,7 @@ public final class BackupService implements Backups, AutoCloseable {
         try {
             return Files.getFileStore(directory).getUsableSpace();
         } catch (IOException e) {
-            return Long.MAX_VALUE; // not known: a full disk shows when it is written to
+            return Long.MAX_VALUE; // Unknown. If the disk is full, a write will fail.
         }
     }
 
@@ -156,7 +162,7 @@ public final class BackupService implements Backups, AutoCloseable {
                 Files.deleteIfExists(file.getParent());
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("a scan of one moment needs a temporary file; set java.io.tmpdir", e);
+            throw new UncheckedIOException("cannot use the temporary file that a consistent scan" + " needs; set java.io.tmpdir to a writable directory", e);
         }
     }
 
@@ -164,7 +170,7 @@ public final class BackupService implements Backups, AutoCloseable {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException("timeout = " + timeout + ": must be positive");
         }
-        // A year is as good as for ever, and cannot overflow when added to the clock.
+        // A year is effectively unlimited and cannot overflow when it is added to the clock.
         return System.nanoTime()
                 + (timeout.toDays() > MAX_TIMEOUT_DAYS ? TimeUnit.DAYS.toNanos(MAX_TIMEOUT_DAYS) : timeout.toNanos());
     }
@@ -177,7 +183,7 @@ public final class BackupService implements Backups, AutoCloseable {
             }
             if (System.nanoTime() - deadlineNanos >= 0) {
                 throw new UnavailableException(
-                        "node " + node.name + ": the cluster has not formed, or was not reached");
+                        "node " + node.name + ": the cluster has not formed or was not reached before the timeout");
             }
             try {
                 TimeUnit.MILLISECONDS.sleep(10);
@@ -190,19 +196,19 @@ public final class BackupService implements Backups, AutoCloseable {
         return routes;
     }
 
-    /** Gives up what nobody has asked for in a while; to be called every second or so. */
+    /** Ends exports that have received no request for a while. Call this method about once per second. */
     public void expire() {
         if (server != null) {
             server.expire(System.nanoTime());
         }
     }
 
-    /** Whether an export holds the state of a shard or is about to; a checkpoint of it should wait. */
+    /** Returns whether an export has captured or reserved the shard's state, in which case a checkpoint should wait. */
     public boolean claims(int shard) {
         return server != null && server.claims(shard);
     }
 
-    /** Ends what is under way; before the replicas are closed. Idempotent. */
+    /** Ends the exports in progress. Call this method before the replicas are closed. Idempotent. */
     @Override
     public void close() {
         if (closed) {
@@ -214,7 +220,10 @@ public final class BackupService implements Backups, AutoCloseable {
         }
     }
 
-    /** Lets the writer end, once no loop gives it anything to do any more; before the replicas' memory is freed. */
+    /**
+     * Stops the writer thread and waits for it. Call this method after the event loops have stopped submitting tasks,
+     * and before the replicas' memory is freed.
+     */
     public void awaitEnd() {
         writer.shutdown();
         try {

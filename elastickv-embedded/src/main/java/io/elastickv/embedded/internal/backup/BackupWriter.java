@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes one backup beside its place, and puts it there when it is complete and durable. Closing it before that deletes
- * what there is. Not thread-safe.
+ * Writes a backup to a temporary file next to the target, and renames the file once it is complete and durable. Closing
+ * the writer before {@link #commit} deletes the temporary file. Not thread-safe.
  */
 final class BackupWriter implements AutoCloseable {
 
@@ -47,23 +47,26 @@ final class BackupWriter implements AutoCloseable {
     }
 
     /**
-     * Begins a backup.
+     * Starts a new backup file.
      *
      * @throws InvalidRequestException if {@code target} exists
-     * @throws java.io.UncheckedIOException if it cannot be written
+     * @throws java.io.UncheckedIOException if the file cannot be written
      */
     static BackupWriter create(NodeFiles files, Path target, String clusterId, long takenAtMillis, int shards) {
         SecureRandom random = new SecureRandom();
         byte[] name = new byte[4];
         random.nextBytes(name);
         Header header = new Header(clusterId, takenAtMillis, random.nextLong(), shards);
-        // A name of its own, so that two exports to one place do not write into one file.
+        // The random name keeps two exports with the same target from writing to the same file.
         Path unfinished = target.resolveSibling(
                 target.getFileName() + "." + HexFormat.of().formatHex(name) + ".unfinished");
         return create(files, target.toAbsolutePath(), unfinished.toAbsolutePath(), header);
     }
 
-    /** As {@link #create(NodeFiles, Path, String, long, int)}, without chance. */
+    /**
+     * Like {@link #create(NodeFiles, Path, String, long, int)}, but with a given temporary path and header instead of
+     * random ones.
+     */
     static BackupWriter create(NodeFiles files, Path target, Path unfinished, Header header) {
         checkAbsent(files, target);
         NodeFile file = null;
@@ -82,9 +85,9 @@ final class BackupWriter implements AutoCloseable {
     }
 
     /**
-     * Checks that nothing is at {@code target}.
+     * Checks that {@code target} does not exist.
      *
-     * @throws InvalidRequestException if something is
+     * @throws InvalidRequestException if {@code target} exists
      */
     static void checkAbsent(NodeFiles files, Path target) {
         boolean exists;
@@ -96,11 +99,11 @@ final class BackupWriter implements AutoCloseable {
         if (exists) {
             throw new InvalidRequestException(
                     InvalidRequestException.Reason.INVALID_ARGUMENT,
-                    "file " + target + ": exists already, and backups overwrite nothing; choose another name");
+                    "file " + target + ": exists already, and a backup never overwrites a file; choose another name");
         }
     }
 
-    /** Adds a block of entries of {@code shard}. */
+    /** Appends a block of entries that belong to {@code shard}. */
     void add(int shard, EntryBlock block) {
         write(BackupFormat.TYPE_ENTRIES, shard, block.entries(), block.crc(), block.payload());
         blocks++;
@@ -109,9 +112,9 @@ final class BackupWriter implements AutoCloseable {
     }
 
     /**
-     * Ends the file, makes it durable and gives it its name.
+     * Writes the end block, syncs the file and renames it to the target.
      *
-     * @param cuts one for each shard, with what was {@linkplain #add added} of it
+     * @param cuts one element per shard, with the counts of the blocks and entries that were {@linkplain #add added}
      */
     BackupInfo commit(List<ShardCut> cuts) {
         ByteBuffer end = ByteBuffer.allocate(BackupFormat.END_FIXED_BYTES + cuts.size() * BackupFormat.CUT_BYTES);
@@ -130,7 +133,7 @@ final class BackupWriter implements AutoCloseable {
                 files.forceDirectory(directory);
             }
         } catch (IOException e) {
-            throw FileProblems.of(done ? "making durable" : "writing", done ? target : unfinished, e);
+            throw FileProblems.of(done ? "syncing" : "writing", done ? target : unfinished, e);
         }
         return new BackupInfo(
                 header.clusterId(), Instant.ofEpochMilli(header.takenAtMillis()), header.shards(), entries, position);

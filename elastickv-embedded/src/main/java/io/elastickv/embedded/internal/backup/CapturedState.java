@@ -5,27 +5,31 @@ import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
 import java.io.IOException;
 import java.util.List;
 
-/** The entries of a shard as they were at one moment, held still beside a replica that goes on. For one thread. */
+/**
+ * A consistent snapshot of a shard's entries that stays unchanged while the replica continues to apply writes. Not
+ * thread-safe.
+ */
 public interface CapturedState extends AutoCloseable {
 
-    /** The entries of the shard's log up to here are in it. */
+    /** Returns the index of the last log entry that this state includes. */
     long index();
 
-    /** What the shard owned at that moment: of all other slots there are no entries. */
+    /** Returns the slots that the shard owned when the state was captured. The state has no entries of other slots. */
     List<SlotRange> slots();
 
-    /** The shard's time at that moment, in milliseconds since 1970. */
+    /** Returns the shard's log time when the state was captured, in milliseconds since 1970. */
     long logTimeMillis();
 
     /**
-     * Shows some more entries, a bounded number. One that is changed meanwhile may be shown twice, equally.
+     * Passes a bounded number of further entries to {@code sink}. An entry that is modified during the iteration may be
+     * passed twice with the same contents.
      *
-     * @return whether there are more
-     * @throws IOException if the state could not be held any longer; the message says why
+     * @return whether more entries remain
+     * @throws IOException if the captured state could not be preserved; the message gives the reason
      */
     boolean step(EntrySink sink) throws IOException;
 
-    /** Lets it go. Any thread; idempotent. */
+    /** Releases the captured state. May be called from any thread. Idempotent. */
     @Override
     void close();
 }

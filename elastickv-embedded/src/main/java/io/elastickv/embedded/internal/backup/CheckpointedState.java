@@ -13,7 +13,10 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The entries of what checkpoints are made of; sessions are of no use in another cluster. */
+/**
+ * Presents the entries of a {@link StateCapture}, the copy-on-write view from which checkpoints are written. Client
+ * sessions are left out because they are useless in another cluster.
+ */
 public final class CheckpointedState implements CapturedState {
 
     private final StateCapture capture;
@@ -21,7 +24,7 @@ public final class CheckpointedState implements CapturedState {
     private final Iterator<CheckpointSource.Part> parts;
     private CheckpointSource.@Nullable Part part;
 
-    /** The entries of {@code capture}, which passes to this. */
+    /** Wraps {@code capture} and takes ownership of it. */
     public CheckpointedState(StateCapture capture) {
         this.capture = capture;
         this.owned = SlotRanges.of(slotsOf(capture));
@@ -70,8 +73,8 @@ public final class CheckpointedState implements CapturedState {
     }
 
     /**
-     * A shard may still have entries of slots that it has given to another one, which is in the backup with them as
-     * well.
+     * Filters out the entries of slots that the shard does not own. A shard may still store entries of slots that it
+     * has handed to another shard, and the backup gets those entries from the new owner.
      */
     private EntrySink onlyOwned(EntrySink sink) {
         return (keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, version, expiresAtMillis) -> {

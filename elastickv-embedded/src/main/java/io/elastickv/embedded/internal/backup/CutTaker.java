@@ -20,47 +20,50 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cuts through all shards at one moment. For one thread.
+ * Takes a cut, which is a consistent snapshot across all shards. Not thread-safe.
  *
- * <p>The moment is when the last leader has answered that it stands still. Each of them then has everything applied
- * that it ever acknowledged, holds that state, and acknowledges nothing until it is released; which is only then. So
- * what the leaders hold is what the cluster was at that moment: of two writes, one begun after the other was
- * acknowledged, it has none, the first, or both. Two things could break that, and are checked when the leaders are
- * released: a leader that went on by itself because its lease was over, and a leader that had been replaced without
- * knowing. The second is found by a round to a majority that begins after that moment, as for a linearizable read.
+ * <p>Every shard leader is asked to freeze. A frozen leader has applied every write that it has acknowledged, has
+ * captured that state, and acknowledges no further write until it is released. The instant of the cut is when the last
+ * leader reports that it is frozen, and the leaders are released only afterwards. The captured states therefore show
+ * the cluster at that instant. If write B started after write A was acknowledged, the cut contains neither write, only
+ * A, or both.
  *
- * <p>Shards that are divided or joined meanwhile are no danger either: what stands still must be every slot once.
+ * <p>Two events could break this guarantee, and the release checks for both. A leader may have resumed writes because
+ * its freeze timed out. A leader may also have been replaced without knowing it. A ReadIndex round that starts after
+ * the instant of the cut detects a replaced leader, as it does for a linearizable read.
  *
- * <p>Before anybody is asked to stand still all must have shown that they can lead, so that a shard without a majority
- * does not make the others wait again and again.
+ * <p>Concurrent splits and merges are safe because the frozen shards must own every slot exactly once.
+ *
+ * <p>No leader is frozen until all leaders have shown that they can reach a majority. Otherwise a shard without a
+ * majority would repeatedly stall the writes of the other shards.
  */
 final class CutTaker {
 
     private static final Logger LOG = LoggerFactory.getLogger(CutTaker.class);
     private static final int ATTEMPTS = 5;
-    private static final long FIRST_LEASE_MILLIS = 250;
-    private static final long MAX_LEASE_MILLIS = 1_000;
+    private static final long FIRST_FREEZE_MILLIS = 250;
+    private static final long MAX_FREEZE_MILLIS = 1_000;
     private static final long CALL_NANOS = 2_000_000_000L;
     private static final long PAUSE_MILLIS = 20;
 
     /**
-     * One shard of a cut.
+     * One shard's part of a cut.
      *
-     * @param node keeps it
+     * @param node the node that holds the captured state
      */
     record Part(int shard, String node, Standing standing) {}
 
     /**
-     * A cut.
+     * A cut across all shards.
      *
-     * @param export its number, for the leaders
+     * @param export the ID by which the leaders know the export
      */
     record Cut(long export, List<Part> parts) {}
 
-    /** Lets time pass between attempts. */
+    /** Waits between attempts. */
     @FunctionalInterface
     interface Pause {
-        /** Throws an {@link ExportFailedException} if there is no use in going on. */
+        /** Waits for the given time. Throws an {@link ExportFailedException} if the export should be abandoned. */
         void millis(long millis) throws InterruptedException, ExportFailedException;
     }
 
@@ -71,10 +74,10 @@ final class CutTaker {
     private String problem = "";
 
     /**
-     * For the shards that there are.
+     * Creates an instance that cuts across the cluster's current shards.
      *
-     * @param present all shards as far as this node knows; asked before each attempt
-     * @param prefix of the keys that are wanted
+     * @param present supplies all shards that this node knows; called before each attempt
+     * @param prefix the prefix of the keys to export
      */
     CutTaker(LeaderCalls calls, Supplier<List<ShardRoute>> present, Bytes prefix, Pause pause) {
         this.prefix = prefix;
@@ -84,30 +87,30 @@ final class CutTaker {
     }
 
     /**
-     * Takes a cut; nobody stands still any more when it returns.
+     * Takes a cut. No shard is frozen when this method returns.
      *
-     * @param leadersNanos until when all shards must have a leader with a majority
-     * @param deadlineNanos until when those that are busy with a checkpoint are waited for
-     * @throws ExportFailedException if there was none until then, or several attempts came to nothing
+     * @param leadersNanos the deadline by which every shard must have a leader with a majority
+     * @param deadlineNanos the deadline for waiting for shards that are busy writing a checkpoint
+     * @throws ExportFailedException if a deadline passes or all attempts fail
      */
     Cut take(long leadersNanos, long deadlineNanos) throws ExportFailedException, InterruptedException {
-        long leaseMillis = FIRST_LEASE_MILLIS;
+        long freezeMillis = FIRST_FREEZE_MILLIS;
         for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
             Map<ShardRoute, String> leaders = awaitLeaders(leadersNanos, deadlineNanos);
-            Cut cut = attempt(leaders, leaseMillis);
+            Cut cut = attempt(leaders, freezeMillis);
             if (cut != null) {
                 return cut;
             }
-            LOG.info("no moment at which all shards stood still, attempt {} of {}: {}", attempt, ATTEMPTS, problem);
-            leaseMillis = Math.min(2 * leaseMillis, MAX_LEASE_MILLIS);
-            // Writers get their turn, and two exports at the same time do not keep meeting.
-            pause.millis(ThreadLocalRandom.current().nextLong(leaseMillis / 2, leaseMillis));
+            LOG.info("could not freeze all shards at the same time, attempt {} of {}: {}", attempt, ATTEMPTS, problem);
+            freezeMillis = Math.min(2 * freezeMillis, MAX_FREEZE_MILLIS);
+            // The random pause lets writes proceed and keeps two concurrent exports from colliding repeatedly.
+            pause.millis(ThreadLocalRandom.current().nextLong(freezeMillis / 2, freezeMillis));
         }
-        throw new ExportFailedException("no moment at which all shards stood still in " + ATTEMPTS
-                + " attempts; the last came to nothing because of " + problem);
+        throw new ExportFailedException("could not freeze all shards at the same time in " + ATTEMPTS
+                + " attempts; the last attempt failed: " + problem);
     }
 
-    /** Asks until all shards have a leader with a majority. */
+    /** Polls the shards until each has a leader with a majority, and returns the leaders. */
     private Map<ShardRoute, String> awaitLeaders(long leadersNanos, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
         while (true) {
@@ -164,24 +167,24 @@ final class CutTaker {
         return Math.max(1, Math.min(CALL_NANOS, deadlineNanos - System.nanoTime()));
     }
 
-    private @Nullable Cut attempt(Map<ShardRoute, String> leaders, long leaseMillis) throws InterruptedException {
+    private @Nullable Cut attempt(Map<ShardRoute, String> leaders, long freezeMillis) throws InterruptedException {
         long export = ThreadLocalRandom.current().nextLong();
         boolean taken = false;
         try {
-            Map<ShardRoute, Standing> standing =
-                    askAll(leaders, BackupProtocol.METHOD_FREEZE, export, leaseMillis, leaseMillis * 1_000_000);
-            if (standing == null) {
+            Map<ShardRoute, Standing> frozen =
+                    askAll(leaders, BackupProtocol.METHOD_FREEZE, export, freezeMillis, freezeMillis * 1_000_000);
+            if (frozen == null) {
                 return null;
             }
-            if (!isWhole(standing)) {
+            if (!coversEverySlotOnce(frozen)) {
                 return null;
             }
-            // This is the moment.
+            // All shards are frozen, so this is the instant of the cut.
             if (askAll(leaders, BackupProtocol.METHOD_RELEASE, export, 0, CALL_NANOS) == null) {
                 return null;
             }
             List<Part> parts = new ArrayList<>();
-            standing.forEach((shard, where) -> parts.add(new Part(shard.id(), leaders.getOrDefault(shard, ""), where)));
+            frozen.forEach((shard, where) -> parts.add(new Part(shard.id(), leaders.getOrDefault(shard, ""), where)));
             taken = true;
             return new Cut(export, parts);
         } finally {
@@ -192,12 +195,12 @@ final class CutTaker {
     }
 
     /**
-     * Whether what stands still is every slot once. A shard may have been divided, or have got or given slots, after
-     * this node had heard of it last; while it stands still none does.
+     * Returns whether the frozen shards own every slot exactly once. A shard may have split, gained slots or lost slots
+     * since this node last updated its routes. A shard's slots cannot change while the shard is frozen.
      */
-    private boolean isWhole(Map<ShardRoute, Standing> standing) {
+    private boolean coversEverySlotOnce(Map<ShardRoute, Standing> frozen) {
         int[] owners = new int[KeySlot.COUNT];
-        standing.forEach((shard, where) -> {
+        frozen.forEach((shard, where) -> {
             for (SlotRange range : where.slots()) {
                 for (int slot = range.first(); slot <= range.last(); slot++) {
                     owners[slot]++;
@@ -206,15 +209,15 @@ final class CutTaker {
         });
         for (int slot = 0; slot < KeySlot.COUNT; slot++) {
             if (owners[slot] != 1) {
-                problem = "slot " + slot + ", which " + (owners[slot] == 0 ? "none" : "more than one")
-                        + " of the shards owned that stood still: shards are being divided or joined";
+                problem = "slot " + slot + " is owned by " + (owners[slot] == 0 ? "none" : "more than one")
+                        + " of the frozen shards because a split or merge is in progress";
                 return false;
             }
         }
         return true;
     }
 
-    /** Asks all leaders at once; null if one of them does not grant it. */
+    /** Sends a request to all leaders in parallel. Returns null if any leader does not grant the request. */
     private @Nullable Map<ShardRoute, Standing> askAll(
             Map<ShardRoute, String> leaders, int method, long export, long argument, long timeoutNanos)
             throws InterruptedException {

@@ -5,44 +5,45 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A block of entries on its way: as it is built by the leader of their shard, it is stored, checked at every stop.
+ * A block of entries. The shard's leader builds the block, and the block is stored in the backup file unchanged. Its
+ * checksum is verified at each stage.
  *
- * @param entries how many
- * @param crc of the payload
- * @param payload position 0 to limit; not changed by anybody
+ * @param entries the number of entries
+ * @param crc the checksum of the payload
+ * @param payload the encoded entries, from position 0 to the limit; must not be modified
  */
 record EntryBlock(int entries, int crc, ByteBuffer payload) {
 
-    /** Sees the entries of a block. */
+    /** Receives the entries of a block. */
     @FunctionalInterface
     interface EntryVisitor {
 
         /**
-         * Sees one entry; the arrays pass to the visitor.
+         * Receives one entry. The visitor takes ownership of the arrays.
          *
-         * @param expiresAtMillis milliseconds since 1970; 0 for never
+         * @param expiresAtMillis the expiry time in milliseconds since 1970, or 0 if the entry never expires
          */
         void visit(byte[] key, byte[] value, long expiresAtMillis);
     }
 
-    /** Whether the payload is the one that the CRC was taken of. */
+    /** Returns whether the payload matches the CRC. */
     boolean isIntact() {
         return crc == BackupFormat.crc(new CRC32C(), payload, 0, payload.limit());
     }
 
     /**
-     * Checks that the payload consists of entries, as many as there shall be.
+     * Checks that the payload consists of exactly the declared number of well-formed entries.
      *
-     * @throws MalformedBlockException if not
+     * @throws MalformedBlockException if the payload is malformed
      */
     void check() {
         walk((keyAt, keyLength, valueLength, expiresAtMillis) -> {});
     }
 
     /**
-     * Shows all entries.
+     * Passes every entry to {@code visitor}.
      *
-     * @throws MalformedBlockException as {@link #check} does
+     * @throws MalformedBlockException if the payload is malformed
      */
     void forEach(EntryVisitor visitor) {
         walk((keyAt, keyLength, valueLength, expiresAtMillis) -> {
@@ -77,18 +78,18 @@ record EntryBlock(int entries, int crc, ByteBuffer payload) {
                     || expiresAtMillis < 0) {
                 throw new MalformedBlockException(
                         at,
-                        "an entry with a key of " + keyLength + " bytes, a value of " + valueLength
+                        "an entry is invalid: it has a key of " + keyLength + " bytes, a value of " + valueLength
                                 + " bytes and the expiry time " + expiresAtMillis);
             }
             walker.entry(keyAt, keyLength, valueLength, expiresAtMillis);
             at = keyAt + keyLength + valueLength;
         }
         if (at < end) {
-            throw new MalformedBlockException(at, (end - at) + " bytes behind the last entry");
+            throw new MalformedBlockException(at, (end - at) + " extra bytes follow the last entry");
         }
     }
 
-    /** The payload is not what its header says. */
+    /** Thrown if a payload does not match its block header. */
     static final class MalformedBlockException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
@@ -99,13 +100,13 @@ record EntryBlock(int entries, int crc, ByteBuffer payload) {
             this.offset = offset;
         }
 
-        /** Where in the payload. */
+        /** Returns the offset of the error within the payload. */
         int offset() {
             return offset;
         }
     }
 
-    /** Gathers entries. Not thread-safe. */
+    /** Collects entries into blocks. Not thread-safe. */
     static final class Builder {
 
         private final CRC32C crc = new CRC32C();
@@ -117,7 +118,7 @@ record EntryBlock(int entries, int crc, ByteBuffer payload) {
             add(key, 0, key.length, value, 0, value.length, expiresAtMillis);
         }
 
-        /** Adds an entry out of larger arrays. */
+        /** Adds an entry whose key and value are ranges of larger arrays. */
         void add(
                 byte[] keyIn,
                 int keyOffset,
@@ -140,7 +141,7 @@ record EntryBlock(int entries, int crc, ByteBuffer payload) {
             entries++;
         }
 
-        /** Whether the block is as large as blocks shall be. */
+        /** Returns whether the block has reached the target size. */
         boolean isFull() {
             return payload.position() >= BackupFormat.BLOCK_TARGET_BYTES;
         }
@@ -149,7 +150,7 @@ record EntryBlock(int entries, int crc, ByteBuffer payload) {
             return entries == 0;
         }
 
-        /** The block; the builder starts with the next one. */
+        /** Returns the finished block and starts a new, empty block. */
         EntryBlock build() {
             ByteBuffer done = payload.flip();
             EntryBlock block = new EntryBlock(

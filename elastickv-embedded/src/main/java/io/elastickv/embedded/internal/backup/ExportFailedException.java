@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.backup;
 
-/** An export cannot go on; what was exported so far is of no use. */
+/** Thrown if an export cannot continue. The data exported so far must be discarded. */
 final class ExportFailedException extends Exception {
 
     private static final long serialVersionUID = 1L;

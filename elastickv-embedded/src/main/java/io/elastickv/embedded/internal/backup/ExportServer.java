@@ -26,52 +26,61 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves exports from the replicas that this node leads. An export that nobody asks for any more is ended. Thread-safe.
+ * Serves exports from the replicas that this node leads. An export that stops receiving requests expires. Thread-safe.
  */
 final class ExportServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(ExportServer.class);
 
-    /** Longer than a node that exports may be held up by its disk or a pause. */
-    private static final long FORGOTTEN_NANOS = 30_000_000_000L;
+    /**
+     * The idle time after which an export expires. It is longer than a slow disk or a pause should delay the exporter.
+     */
+    private static final long IDLE_TIMEOUT_NANOS = 30_000_000_000L;
 
     /**
-     * Writers must not wait longer for a node that died: shorter than an attempt of theirs, so that none of them fails.
+     * The longest time for which a shard stays frozen if the exporting node dies. It is shorter than the timeout of one
+     * write attempt, so that no write fails.
      */
-    private static final long MAX_LEASE_MILLIS = 1_000;
+    private static final long MAX_FREEZE_MILLIS = 1_000;
 
-    /** A node that asked whether it could have a shard's state asks again, or takes it, well before. */
+    /**
+     * How long a prepare request reserves a shard's state. The exporter prepares again or freezes well within this
+     * time.
+     */
     private static final long RESERVED_NANOS = 2_000_000_000L;
 
-    /** Time for a checkpoint to begin between two exports: or scans without a pause would let the log grow for ever. */
-    private static final long REST_NANOS = 250_000_000L;
+    /**
+     * The time between two exports in which a checkpoint can start. Without this gap, back-to-back scans would prevent
+     * checkpoints, and the log would grow without bound.
+     */
+    private static final long CHECKPOINT_GAP_NANOS = 250_000_000L;
 
     private static final String SUFFIX = ".spool";
 
     private record Id(long export, int shard) {}
 
     private final IntFunction<@Nullable ExportableShard> shards;
-    private final ShardExport.Desk desk;
+    private final ShardExport.SpoolContext context;
     private final Map<Id, ShardExport> exports = new ConcurrentHashMap<>();
-    /** Until when the states of shards are reserved. */
+    /** For each shard, the time until which its state is reserved for an export. */
     private final Map<Integer, Long> reservedNanos = new ConcurrentHashMap<>();
 
-    /** Until when they are left to checkpoints. */
-    private final Map<Integer, Long> restingNanos = new ConcurrentHashMap<>();
+    /** For each shard, the time until which exports are refused so that a checkpoint can start. */
+    private final Map<Integer, Long> checkpointGapEndNanos = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
 
     /**
-     * A server.
+     * Creates a server.
      *
-     * @param shards the replicas of this node
+     * @param shards looks up this node's replica of a shard
      */
-    ExportServer(IntFunction<@Nullable ExportableShard> shards, ShardExport.Desk desk) {
+    ExportServer(IntFunction<@Nullable ExportableShard> shards, ShardExport.SpoolContext context) {
         this.shards = shards;
-        this.desk = desk;
+        this.context = context;
     }
 
-    /** Answers by way of {@code handlers}. */
+    /** Registers the RPC handlers with {@code handlers}. */
     void register(BiConsumer<Integer, RpcHandler> handlers) {
         handlers.accept(BackupProtocol.METHOD_PREPARE, (from, payload, responder) -> prepare(payload, responder));
         handlers.accept(BackupProtocol.METHOD_FREEZE, (from, payload, responder) -> freeze(from, payload, responder));
@@ -80,20 +89,20 @@ final class ExportServer {
         handlers.accept(BackupProtocol.METHOD_END, (from, payload, responder) -> end(payload, responder));
     }
 
-    /** Deletes what a process left behind that was killed; before anything is served. */
+    /** Deletes the spool files that a killed process left behind. Call this method before serving requests. */
     void deleteLeftovers() {
-        Path directory = desk.directory();
+        Path directory = context.directory();
         try {
-            if (!desk.files().exists(directory)) {
+            if (!context.files().exists(directory)) {
                 return;
             }
-            for (String name : desk.files().list(directory)) {
+            for (String name : context.files().list(directory)) {
                 if (name.endsWith(SUFFIX)) {
-                    desk.files().delete(directory.resolve(name));
+                    context.files().delete(directory.resolve(name));
                 }
             }
         } catch (IOException e) {
-            LOG.warn("the remains of exports in {} could not be deleted", directory, e);
+            LOG.warn("could not delete leftover export files in {}", directory, e);
         }
     }
 
@@ -104,7 +113,7 @@ final class ExportServer {
             ReplicaStatus before = group.status();
             ShardExport.Reply reply = reply(group, responder);
             if (before.role() != Role.LEADER) {
-                reply.refused("the replica does not lead");
+                reply.refused("the replica is not the leader");
                 return;
             }
             if (shard.excerpt().apply(UnsafeBytes.array(request.prefix())).isEmpty()
@@ -119,25 +128,27 @@ final class ExportServer {
                     if (now.role() == Role.LEADER && now.term() == before.term()) {
                         reply.granted(BackupProtocol.encode(Standing.of(now.term())));
                     } else {
-                        reply.refused("the replica does not lead any more");
+                        reply.refused("the replica lost its leadership");
                     }
                 }
 
                 @Override
                 public void failed(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
-                    reply.refused("the replica does not lead any more");
+                    reply.refused("the replica lost its leadership");
                 }
             });
         });
     }
 
-    /** Returns whether the shard's state can be held now. */
+    /**
+     * Reserves the shard's state for an export if possible, and returns whether the state can be captured immediately.
+     */
     private boolean reserve(int id, ExportableShard shard) {
         long now = System.nanoTime();
-        if (now - restingNanos.getOrDefault(id, now) < 0) {
+        if (now - checkpointGapEndNanos.getOrDefault(id, now) < 0) {
             return false;
         }
-        restingNanos.remove(id);
+        checkpointGapEndNanos.remove(id);
         reservedNanos.put(id, now + RESERVED_NANOS);
         return !shard.busy().getAsBoolean();
     }
@@ -148,13 +159,13 @@ final class ExportServer {
             ShardExport.Reply reply = reply(shard.group(), responder);
             Id id = new Id(request.export(), request.shard());
             String name = String.format("%016x-%d", request.export(), request.shard());
-            ShardExport export = new ShardExport(name, shard, UnsafeBytes.array(request.prefix()), desk);
+            ShardExport export = new ShardExport(name, shard, UnsafeBytes.array(request.prefix()), context);
             if (closed || exports.putIfAbsent(id, export) != null) {
-                reply.refused("the export has begun already");
+                reply.refused("the export has already started, or the node is closing");
                 return;
             }
-            LOG.debug("shard {}: node {} begins export {}", request.shard(), from, name);
-            export.freeze(Math.min(request.argument(), MAX_LEASE_MILLIS) * 1_000_000, reply);
+            LOG.debug("shard {}: node {} starts export {}", request.shard(), from, name);
+            export.freeze(Math.min(request.argument(), MAX_FREEZE_MILLIS) * 1_000_000, reply);
         });
     }
 
@@ -176,12 +187,12 @@ final class ExportServer {
 
     private void end(ByteBuffer payload, Responder responder) {
         Request request = BackupProtocol.request(payload);
-        // Until now it was kept, so that its end could be explained.
+        // A failed export stays in the map until this request, so that other requests can report why it failed.
         ShardExport export = exports.remove(new Id(request.export(), request.shard()));
         if (export != null) {
-            export.end("the export was ended by the node that began it");
+            export.end("the export was ended by the node that started it");
             if (export.hasHeldState()) {
-                restingNanos.put(request.shard(), System.nanoTime() + REST_NANOS);
+                checkpointGapEndNanos.put(request.shard(), System.nanoTime() + CHECKPOINT_GAP_NANOS);
                 reservedNanos.remove(request.shard());
             }
         }
@@ -191,7 +202,7 @@ final class ExportServer {
     private @Nullable ShardExport find(Request request, Responder responder) {
         ShardExport export = exports.get(new Id(request.export(), request.shard()));
         if (export == null) {
-            refuse(responder, null, "it knows nothing of the export any more");
+            refuse(responder, null, "the export is unknown or has expired");
         } else {
             export.touch();
         }
@@ -205,7 +216,7 @@ final class ExportServer {
     private void onLoop(Request request, Responder responder, Task task) {
         ExportableShard shard = shards.apply(request.shard());
         if (shard == null) {
-            refuse(responder, null, "it has no replica of the shard");
+            refuse(responder, null, "the node has no replica of the shard");
             return;
         }
         EventLoop loop = shard.group().loop();
@@ -236,20 +247,20 @@ final class ExportServer {
                 new Refusal(status == null ? 0 : status.term(), status == null ? null : status.leader(), reason)));
     }
 
-    /** Ends exports that nobody has asked for in a while; to be called every now and then. */
+    /** Ends the exports that have received no request for a while. Call this method periodically. */
     void expire(long nowNanos) {
         exports.values().removeIf(export -> {
-            boolean forgotten = export.isForgotten(nowNanos, FORGOTTEN_NANOS);
-            if (forgotten) {
-                export.end("nobody asked for it for " + FORGOTTEN_NANOS / 1_000_000_000L + " s");
+            boolean idle = export.isIdle(nowNanos, IDLE_TIMEOUT_NANOS);
+            if (idle) {
+                export.end("the export received no request for " + IDLE_TIMEOUT_NANOS / 1_000_000_000L + " s");
             }
-            return forgotten;
+            return idle;
         });
     }
 
     /**
-     * Whether an export holds the state of a shard or is about to: nobody else should begin to. Otherwise a node that
-     * always writes a checkpoint of some shard could never be exported.
+     * Returns whether an export has captured or reserved the shard's state, in which case no other capture should
+     * start. Without reservations, a node that is always writing a checkpoint of some shard could never be exported.
      */
     boolean claims(int shard) {
         Long until = reservedNanos.get(shard);
@@ -264,12 +275,12 @@ final class ExportServer {
         return false;
     }
 
-    /** The exports under way. */
-    int underWay() {
+    /** Returns the number of exports in progress. */
+    int inProgress() {
         return exports.size();
     }
 
-    /** Ends all. */
+    /** Ends all exports. */
     void close() {
         closed = true;
         for (ShardExport export : List.copyOf(exports.values())) {

@@ -7,13 +7,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A replica of this node as exports see it.
+ * A local replica, with the operations that an export needs. All functions must be called on the group's event loop.
  *
  * @param group the replica
- * @param busy whether its state is being held for something else; called on the group's loop
- * @param capture holds its state still; called on the group's loop; throws an {@link IllegalStateException} while
- *     another capture of it lasts
- * @param excerpt see {@link MapExcerpt#of}; called on the group's loop
+ * @param busy reports whether the replica's state is already captured for another purpose
+ * @param capture captures the replica's state, or throws an {@link IllegalStateException} if another capture is active
+ * @param excerpt copies the entries of a small map; see {@link MapExcerpt#of}
  */
 public record ExportableShard(
         ReplicaGroup group,

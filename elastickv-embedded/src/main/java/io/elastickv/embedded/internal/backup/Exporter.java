@@ -20,23 +20,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a cut, fetches its parts one after the other and writes them into a file. If a part is lost, because the node
- * that keeps it went down, it all begins anew, with a new cut. For one thread.
+ * Takes a cut, fetches each shard's part in turn, and writes the parts to a file. If a part is lost because its node
+ * went down, the export starts again with a new cut. Not thread-safe.
  */
 final class Exporter {
 
     private static final Logger LOG = LoggerFactory.getLogger(Exporter.class);
     private static final int ATTEMPTS = 3;
 
-    /** What can be had is had by then; who gives more time gives it to the transfer. */
+    /**
+     * The longest wait for all shards to have a leader. Any remaining time of a longer timeout is left for the
+     * transfer.
+     */
     private static final long CUT_NANOS = 20_000_000_000L;
 
     private static final long CALL_NANOS = 5_000_000_000L;
 
     /**
-     * For how long a node that is silent is asked again before its part counts as lost: for as long as the attempt has
-     * lasted, since then waiting has cost as much as beginning anew will; within these bounds. The lower one is twice
-     * the silence after which the network takes a node for unreachable.
+     * The lower bound for how long an unresponsive node is retried before its part counts as lost. Within this bound
+     * and {@link #MOST_SILENCE_NANOS}, the node is retried for as long as the attempt had already run, because at that
+     * point waiting has cost as much as a restart would. The lower bound is twice the silence after which the transport
+     * considers a node unreachable.
      */
     private static final long LEAST_SILENCE_NANOS = 2_000_000_000L;
 
@@ -50,13 +54,13 @@ final class Exporter {
     private final LongSupplier wallMillis;
     private final LongSupplier nanoTime;
     private final CutTaker.Pause pause;
-    private long begunNanos;
+    private long startNanos;
     private long keptAliveNanos;
 
     /**
-     * For one export.
+     * Creates an exporter for a single export.
      *
-     * @param nanoTime as {@link System#nanoTime}
+     * @param nanoTime a monotonic clock like {@link System#nanoTime}
      */
     Exporter(LeaderCalls calls, NodeFiles files, LongSupplier wallMillis, LongSupplier nanoTime, CutTaker.Pause pause) {
         this.calls = calls;
@@ -70,7 +74,7 @@ final class Exporter {
     BackupInfo export(
             Path target, Bytes prefix, String clusterId, Supplier<List<ShardRoute>> shards, long deadlineNanos) {
         BackupWriter.checkAbsent(files, target);
-        String problem = "there was no time for it";
+        String problem = "the timeout expired before the export could start";
         try {
             for (int attempt = 1; attempt <= ATTEMPTS && nanoTime.getAsLong() - deadlineNanos < 0; attempt++) {
                 long cutNanos = Math.min(CUT_NANOS, deadlineNanos - nanoTime.getAsLong());
@@ -95,8 +99,8 @@ final class Exporter {
     private BackupInfo fetch(Cut cut, Path target, String clusterId, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
         List<Part> left = new ArrayList<>(cut.parts());
-        begunNanos = nanoTime.getAsLong();
-        keptAliveNanos = begunNanos;
+        startNanos = nanoTime.getAsLong();
+        keptAliveNanos = startNanos;
         try (BackupWriter writer = BackupWriter.create(
                 files, target, clusterId, wallMillis.getAsLong(), cut.parts().size())) {
             List<ShardCut> cuts = new ArrayList<>();
@@ -111,12 +115,12 @@ final class Exporter {
         }
     }
 
-    /** Fetches one part; the next blocks are on their way while some are being written. */
+    /** Fetches one shard's part. The next blocks are requested while the current blocks are written. */
     private ShardCut fetch(long export, Part part, List<Part> left, BackupWriter writer, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
         long next = 0;
         long entries = 0;
-        long heardNanos = nanoTime.getAsLong();
+        long lastResponseNanos = nanoTime.getAsLong();
         CompletableFuture<Outcome<Fetched>> call = ask(export, part, next);
         while (true) {
             Outcome<Fetched> outcome = LeaderCalls.await(call);
@@ -124,39 +128,39 @@ final class Exporter {
             Fetched fetched = outcome.value();
             if (fetched == null) {
                 boolean silent = outcome.refusal() == null;
-                if (!silent || nowNanos - heardNanos > patienceNanos(heardNanos) || nowNanos - deadlineNanos >= 0) {
+                if (!silent || nowNanos - lastResponseNanos > silenceLimitNanos(lastResponseNanos) || nowNanos - deadlineNanos >= 0) {
                     throw new ExportFailedException("shard " + part.shard() + ": " + outcome.problem());
                 }
                 pause.millis(PAUSE_MILLIS * 10);
                 call = ask(export, part, next);
                 continue;
             }
-            heardNanos = nowNanos;
+            lastResponseNanos = nowNanos;
             long from = next;
             next += fetched.blocks().size();
             boolean last = fetched.complete() && next >= fetched.totalBlocks();
             if (!last) {
                 if (nowNanos - deadlineNanos >= 0) {
-                    throw new ExportFailedException("shard " + part.shard() + ": its transfer from node " + part.node()
-                            + " was not done in time");
+                    throw new ExportFailedException("shard " + part.shard() + ": the transfer from node " + part.node()
+                            + " did not finish in time; use a longer timeout");
                 }
                 if (next == from) {
-                    pause.millis(PAUSE_MILLIS); // the leader is still writing
+                    pause.millis(PAUSE_MILLIS); // The leader is still writing its spool.
                 }
                 keepAlive(export, left, nowNanos);
                 call = ask(export, part, next);
             }
             for (EntryBlock block : fetched.blocks()) {
                 if (!block.isIntact()) {
-                    throw new ExportFailedException("shard " + part.shard() + ": a block of node " + part.node()
-                            + " does not match its checksum; its disk may be failing");
+                    throw new ExportFailedException("shard " + part.shard() + ": a block from node " + part.node()
+                            + " does not match its checksum; that node's disk may be failing");
                 }
                 writer.add(part.shard(), block);
                 entries += block.entries();
             }
             if (last) {
                 if (next != fetched.totalBlocks() || entries != fetched.totalEntries()) {
-                    throw new ExportFailedException("shard " + part.shard() + ": node " + part.node() + " gave "
+                    throw new ExportFailedException("shard " + part.shard() + ": node " + part.node() + " sent "
                             + entries + " entries instead of " + fetched.totalEntries());
                 }
                 return new ShardCut(
@@ -170,8 +174,8 @@ final class Exporter {
         }
     }
 
-    private long patienceNanos(long heardNanos) {
-        return Math.max(LEAST_SILENCE_NANOS, Math.min(MOST_SILENCE_NANOS, heardNanos - begunNanos));
+    private long silenceLimitNanos(long lastResponseNanos) {
+        return Math.max(LEAST_SILENCE_NANOS, Math.min(MOST_SILENCE_NANOS, lastResponseNanos - startNanos));
     }
 
     private CompletableFuture<Outcome<Fetched>> ask(long export, Part part, long firstBlock) {
@@ -183,7 +187,7 @@ final class Exporter {
                 BackupProtocol::fetched);
     }
 
-    /** The parts whose turn has not come are still wanted. */
+    /** Keeps the parts that have not been fetched yet from expiring. */
     private void keepAlive(long export, List<Part> left, long nowNanos) {
         if (nowNanos - keptAliveNanos > KEEP_ALIVE_NANOS) {
             keptAliveNanos = nowNanos;

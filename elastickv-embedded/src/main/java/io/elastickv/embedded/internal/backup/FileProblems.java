@@ -7,23 +7,23 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** Turns I/O errors into messages that say what to do. */
+/** Converts I/O errors into messages that name the cause and, where possible, a remedy. */
 final class FileProblems {
 
     private FileProblems() {}
 
-    /** An exception for {@code cause}, which happened while {@code doing} was done to {@code file}. */
+    /** Returns an exception that reports that the action {@code doing}, such as "reading", failed on {@code file}. */
     static UncheckedIOException of(String doing, Path file, IOException cause) {
         return new UncheckedIOException(doing + " " + file + " failed: " + describe(cause), cause);
     }
 
-    /** The cause and a remedy. */
+    /** Describes the cause and, where possible, a remedy. */
     static String describe(IOException cause) {
-        // Java has no errno: the text of strerror is all there is.
+        // Java does not expose errno, so the cause can only be recognized by the text from strerror.
         String text = String.valueOf(cause.getMessage());
         String lower = text.toLowerCase(Locale.ROOT);
         if (lower.contains("no space left") || lower.contains("quota exceeded")) {
-            return "no space left on the device; free some, or choose another file system";
+            return "no space left on the device; free some space or choose another file system";
         }
         if (cause instanceof AccessDeniedException || lower.contains("permission denied")) {
             return "permission denied";

@@ -30,14 +30,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies a backup, then writes its entries as ordinary batches, many at the same time, each again and again until it
- * is acknowledged: to write an entry twice does no harm. For one thread.
+ * Verifies a backup and then writes its entries as ordinary batches, many in parallel. Each batch is retried until it
+ * is acknowledged, which is safe because writing an entry twice is harmless. Not thread-safe.
  */
 final class Importer {
 
     private static final Logger LOG = LoggerFactory.getLogger(Importer.class);
 
-    /** Entries are gathered up to here, so that many of one slot leave together. */
+    /** Entries are buffered up to this size, so that many entries of the same slot can be sent in one batch. */
     private static final int GATHER_BYTES = 4 << 20;
 
     private static final int BATCH_BYTES = 256 << 10;
@@ -71,7 +71,7 @@ final class Importer {
         this.nodeClosed = nodeClosed;
     }
 
-    /** Reads all of a backup and checks it. */
+    /** Reads a whole backup file and verifies it. */
     static BackupInfo verify(NodeFiles files, Path file) {
         try (BackupReader reader = BackupReader.open(files, file)) {
             return reader.read(block -> {});
@@ -105,7 +105,7 @@ final class Importer {
             writes.awaitAll();
 
         } catch (RuntimeException e) {
-            throw partly(file, info, writes, e);
+            throw partialImportFailure(file, info, writes, e);
         }
         LOG.info(
                 "imported {} entries from {}; {} had expired",
@@ -115,18 +115,18 @@ final class Importer {
         return new ImportResult(info, writes.entriesDone() - writes.expired(), writes.expired());
     }
 
-    private static RuntimeException partly(Path file, BackupInfo info, RepeatedWrites writes, RuntimeException cause) {
+    private static RuntimeException partialImportFailure(Path file, BackupInfo info, RepeatedWrites writes, RuntimeException cause) {
         writes.stop();
         if (!writes.mayHaveWritten()) {
             return cause;
         }
         return new OutcomeUnknownException(
                 "import of " + file + ": " + writes.entriesDone() + " of " + info.entries()
-                        + " keys are written, others may be; repeat it with OVER_EXISTING. " + cause.getMessage(),
+                        + " keys were written, and more may have been; repeat the import with OVER_EXISTING. " + cause.getMessage(),
                 cause);
     }
 
-    /** By scanning: a count would include keys that have just expired. */
+    /** Checks that the store is empty. Uses a scan because a count would include keys that have just expired. */
     private void checkEmpty(long deadlineNanos) {
         ScanCursor cursor = ScanCursor.START;
         do {
@@ -135,8 +135,7 @@ final class Importer {
             if (!page.keys().isEmpty()) {
                 throw new InvalidRequestException(
                         InvalidRequestException.Reason.NOT_EMPTY,
-                        "the cluster has keys already; import into an empty one, or allow that keys are replaced"
-                                + " (OVER_EXISTING)");
+                        "the cluster has keys already; import into an empty" + " cluster, or use OVER_EXISTING to replace existing keys");
             }
             cursor = page.next();
         } while (!cursor.isStart());
@@ -175,7 +174,10 @@ final class Importer {
         return builder.build();
     }
 
-    /** A put whose time to expire has passed deletes the key, and leaves it without a version. */
+    /**
+     * Returns 1 if the entry had already expired. A put with an expiry time in the past deletes the key and returns
+     * version 0.
+     */
     private static int expired(WriteResult result) {
         return result.version() == 0 ? 1 : 0;
     }
@@ -184,7 +186,7 @@ final class Importer {
         return result.results().stream().mapToInt(Importer::expired).sum();
     }
 
-    /** What makes no sense to repeat. */
+    /** Returns whether {@code failure} is permanent, so that a retry would be pointless. */
     static boolean isFinal(Throwable failure) {
         return failure instanceof InvalidRequestException || !(failure instanceof ElastickvException);
     }

@@ -13,10 +13,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The calls of a node that exports, as futures. Thread-safe. */
+/** Sends the exporting node's RPCs to the shard leaders and returns the outcomes as futures. Thread-safe. */
 final class LeaderCalls {
 
-    /** Calls another node, or this one. */
+    /** Sends an RPC to a node, which may be the local node. */
     @FunctionalInterface
     interface Rpc {
         /** See {@link io.elastickv.embedded.internal.transport.NodeRpc#call}. */
@@ -24,11 +24,11 @@ final class LeaderCalls {
     }
 
     /**
-     * The end of a call.
+     * The outcome of an RPC.
      *
-     * @param value what was granted; null otherwise
-     * @param refusal why not; null if it was granted, or nothing was heard
-     * @param problem for people; empty if it was granted
+     * @param value the response if the request was granted, otherwise null
+     * @param refusal the leader's refusal, or null if the request was granted or no valid response arrived
+     * @param problem a human-readable description of the failure, or empty if the request was granted
      */
     record Outcome<T>(@Nullable T value, @Nullable Refusal refusal, String problem) {}
 
@@ -38,7 +38,7 @@ final class LeaderCalls {
         this.rpc = rpc;
     }
 
-    /** Asks {@code node}; the future never fails. */
+    /** Sends a request to {@code node}. The returned future never completes exceptionally. */
     <T> CompletableFuture<Outcome<T>> ask(
             String node, int method, Request request, long timeoutNanos, Function<ByteBuffer, T> decode) {
         CompletableFuture<Outcome<T>> future = new CompletableFuture<>();
@@ -52,7 +52,7 @@ final class LeaderCalls {
                             ? new Outcome<>(decode.apply(answer), null, "")
                             : new Outcome<>(null, refusal, "node " + node + ": " + refusal.reason());
                 } catch (MalformedMessageException e) {
-                    outcome = new Outcome<>(null, null, "node " + node + " gave " + e.getMessage());
+                    outcome = new Outcome<>(null, null, "node " + node + " sent an invalid response: " + e.getMessage());
                 }
                 future.complete(outcome);
             }
@@ -68,17 +68,17 @@ final class LeaderCalls {
         return future;
     }
 
-    /** Tells {@code node} that its part of an export is not needed any more; whether that arrives is not known. */
+    /** Notifies {@code node} that its part of an export can be discarded. Delivery is not guaranteed. */
     void end(String node, long export, int shard) {
-        tell(node, BackupProtocol.METHOD_END, new Request(export, shard, 0));
+        sendOneWay(node, BackupProtocol.METHOD_END, new Request(export, shard, 0));
     }
 
-    /** Tells {@code node} that its part of an export is still wanted; whether that arrives is not known. */
+    /** Notifies {@code node} that its part of an export is still needed. Delivery is not guaranteed. */
     void keepAlive(String node, long export, int shard) {
-        tell(node, BackupProtocol.METHOD_FETCH, new Request(export, shard, BackupProtocol.NO_BLOCK));
+        sendOneWay(node, BackupProtocol.METHOD_FETCH, new Request(export, shard, BackupProtocol.NO_BLOCK));
     }
 
-    private void tell(String node, int method, Request request) {
+    private void sendOneWay(String node, int method, Request request) {
         rpc.call(node, method, BackupProtocol.encode(request), 1_000_000_000L, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {}
@@ -88,12 +88,12 @@ final class LeaderCalls {
         });
     }
 
-    /** Waits for the end of a call, which has a timeout of its own. */
+    /** Waits for an RPC to complete. The RPC's own timeout bounds the wait. */
     static <T> Outcome<T> await(CompletableFuture<Outcome<T>> call) throws InterruptedException {
         try {
             return call.get(1, TimeUnit.HOURS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IllegalStateException("a call has no end", e);
+            throw new IllegalStateException("an RPC neither succeeded nor timed out", e);
         }
     }
 }

@@ -15,19 +15,20 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A copy of a shard's part of a small map. Unlike a capture it costs only what the map holds, and does not take turns
- * with checkpoints.
+ * A copy of the entries that one shard stores for a small map. Unlike a capture, the copy takes time proportional to
+ * the size of the map only, and it does not have to wait for a checkpoint to finish.
  */
 public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, List<Piece.Entry> entries)
         implements CapturedState {
-    /** So much is copied within a few milliseconds, for which the loop does nothing else. */
+    /** This many entries can be copied in a few milliseconds, during which the event loop is blocked. */
     private static final int MAX_ENTRIES = 4_000;
 
     private static final long MAX_BYTES = 2 << 20;
 
     /**
-     * The entries with this prefix, and those of transactions; on the apply thread. Empty if they are too many, or are
-     * not of a map and so have no index.
+     * Copies the entries with the given prefix and the system entries of transactions. Must be called on the apply
+     * thread. Returns empty if there is too much to copy, or if the prefix does not belong to a map and therefore has
+     * no key index.
      */
     public static Optional<CapturedState> of(ShardStateMachine machine, byte[] prefix) {
         if (!ReservedKeys.isOfMap(prefix)) {
@@ -69,6 +70,6 @@ public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, 
 
     @Override
     public void close() {
-        // It holds nothing but heap.
+        // The copy holds only heap memory, so there is nothing to release.
     }
 }

@@ -13,8 +13,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes under way, bounded in number and bytes; one that fails is repeated until the deadline, which only suits writes
- * that may be applied twice. {@link #add} and {@link #awaitAll} are for one thread.
+ * Runs writes concurrently, with a limit on the number and the total size of the writes in flight. A failed write is
+ * retried until the deadline, so every write must be safe to apply twice. {@link #add} and {@link #awaitAll} must be
+ * called from a single thread.
  */
 final class RepeatedWrites {
 
@@ -23,7 +24,7 @@ final class RepeatedWrites {
     private static final Duration ATTEMPT = Duration.ofSeconds(10);
     private static final long PAUSE_MILLIS = 100;
 
-    /** Starts a write; the result is how many of its entries had expired. */
+    /** Starts a write. The future's result is the number of the write's entries that had already expired. */
     interface Write extends Function<AsyncKeyValueStore, CompletableFuture<Integer>> {}
 
     private final AsyncKeyValueStore store;
@@ -40,9 +41,9 @@ final class RepeatedWrites {
     private @Nullable RuntimeException failure;
 
     /**
-     * No writes yet.
+     * Creates an instance with no writes in flight.
      *
-     * @param nodeClosed whether there is no use in trying again
+     * @param nodeClosed reports whether the node is closed, in which case writes are not retried
      */
     RepeatedWrites(AsyncKeyValueStore store, long deadlineNanos, BooleanSupplier nodeClosed) {
         this.store = store;
@@ -51,9 +52,9 @@ final class RepeatedWrites {
     }
 
     /**
-     * Starts a write, when there is room for it.
+     * Starts a write, first blocking until the limits allow it.
      *
-     * @throws RuntimeException what one of the writes failed with for good
+     * @throws RuntimeException the exception of a write that has failed permanently
      */
     void add(int entries, int writeBytes, Write write) {
         synchronized (this) {
@@ -65,30 +66,30 @@ final class RepeatedWrites {
     }
 
     /**
-     * Waits for the end of all writes.
+     * Waits until all writes have completed.
      *
-     * @throws RuntimeException what one of them failed with for good
+     * @throws RuntimeException the exception of a write that has failed permanently
      */
     synchronized void awaitAll() {
         awaitUntil(0, 0);
     }
 
-    /** Whether anything may have been written; exact after {@link #stop}. */
+    /** Returns whether any entry may have been written. The result is reliable only after {@link #stop}. */
     synchronized boolean mayHaveWritten() {
         return unknown || entriesDone > 0;
     }
 
-    /** How many entries were acknowledged. */
+    /** Returns the number of acknowledged entries. */
     synchronized long entriesDone() {
         return entriesDone;
     }
 
-    /** How many of them had expired. */
+    /** Returns the number of acknowledged entries that had already expired. */
     synchronized long expired() {
         return expired;
     }
 
-    /** Repeats nothing any more, and waits for the attempts under way, each of which is bounded. */
+    /** Stops retrying and waits for the attempts in flight, each of which has a timeout. */
     synchronized void stop() {
         stopped = true;
         boolean interrupted = false;

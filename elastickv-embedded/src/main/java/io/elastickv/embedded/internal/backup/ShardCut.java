@@ -1,13 +1,13 @@
 package io.elastickv.embedded.internal.backup;
 
 /**
- * Where one shard was cut, and how much of it there is.
+ * The log position at which one shard was cut, and the amount of its data in the backup.
  *
- * @param shard the shard's number
- * @param term the term of the leader that made the cut
- * @param index all entries of the shard's log up to here are in the backup, none behind it
- * @param logTimeMillis the shard's time there: what had expired by then is left out
- * @param blocks how many blocks of entries
- * @param entries how many entries
+ * @param shard the shard's ID
+ * @param term the term of the leader that took the cut
+ * @param index the index of the last log entry that the backup includes
+ * @param logTimeMillis the shard's log time at that index; entries that had expired by then are left out
+ * @param blocks the number of blocks of entries
+ * @param entries the number of entries
  */
 record ShardCut(int shard, long term, long index, long logTimeMillis, long blocks, long entries) {}

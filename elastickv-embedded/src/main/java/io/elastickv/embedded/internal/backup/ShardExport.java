@@ -22,39 +22,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One shard's part in one export, at its leader: it stands still, holds its state, goes on, and leaves that state on
- * disk block by block until it is fetched. Whatever goes wrong ends it, and frees all; the exporting node then begins
- * anew.
+ * One shard's part of an export, on the shard's leader. The leader freezes the shard, captures its state and resumes
+ * writes. It then writes the captured state block by block to a spool file, from which the exporting node fetches the
+ * blocks. Any failure ends the export and frees its resources, and the exporting node then starts again.
  *
- * <p>What concerns the replica happens on the group's loop, what concerns the spool on the writer, one after the other.
+ * <p>Operations on the replica run on the group's event loop. Operations on the spool run sequentially on the writer
+ * thread.
  */
 final class ShardExport {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardExport.class);
 
-    /** Told the outcome of a request, exactly once. */
+    /** Receives the outcome of a request exactly once. */
     interface Reply {
         void granted(byte[]... answer);
 
         void refused(String reason);
     }
 
-    /** Where the spool is, and who writes it. */
-    record Desk(NodeFiles files, Path directory, Executor writer, LongSupplier usableBytes, long reserveBytes) {}
+    /** The directory for spool files, the thread that writes them, and the disk space that they must leave free. */
+    record SpoolContext(NodeFiles files, Path directory, Executor writer, LongSupplier usableBytes, long reserveBytes) {}
 
     private final String name;
     private final ExportableShard shard;
     private final ReplicaGroup group;
-    private final Desk desk;
+    private final SpoolContext context;
     private final byte[] prefix;
     private final List<byte[]> wanted;
 
-    // On the loop.
+    // Used on the event loop only.
     private long token;
     private long term;
-    private boolean standing;
+    private boolean isFrozen;
 
-    // On the writer.
+    // Used on the writer thread only.
     private @Nullable Spool spool;
     private EntryBlock.Builder builder = new EntryBlock.Builder();
 
@@ -65,49 +66,49 @@ final class ShardExport {
     private volatile @Nullable String ended;
 
     /**
-     * An export that has not begun.
+     * Creates an export that has not started yet.
      *
-     * @param name for messages and as the name of the file
+     * @param name the name that is used in log messages and for the spool file
      */
-    ShardExport(String name, ExportableShard shard, byte[] prefix, Desk desk) {
+    ShardExport(String name, ExportableShard shard, byte[] prefix, SpoolContext context) {
         this.prefix = prefix;
         this.wanted = BackupContents.prefixesFor(prefix);
         this.name = name;
         this.shard = shard;
         this.group = shard.group();
-        this.desk = desk;
+        this.context = context;
         touch();
     }
 
-    /** Somebody still wants it. */
+    /** Records a request for this export, which restarts its idle timeout. */
     void touch() {
         touchedNanos = System.nanoTime();
     }
 
-    /** Whether nobody has asked for it for {@code nanos}. */
-    boolean isForgotten(long nowNanos, long nanos) {
+    /** Returns whether this export has received no request for {@code nanos}. */
+    boolean isIdle(long nowNanos, long nanos) {
         return nowNanos - touchedNanos > nanos;
     }
 
-    /** Whether the replica's state is being held. */
+    /** Returns whether this export currently holds a capture of the replica's state. */
     boolean holdsState() {
         return capture != null && !copied;
     }
 
-    /** Whether it has held the replica's state, and written all of it. */
+    /** Returns whether this export used a capture of the replica's state and has written all of it to the spool. */
     boolean hasHeldState() {
         return complete && !copied;
     }
 
-    /** Lets the group stand still, and holds its state; on the loop. */
-    void freeze(long leaseNanos, Reply reply) {
-        group.freeze(leaseNanos, new FreezeCallback() {
+    /** Freezes the group and captures its state. Must be called on the event loop. */
+    void freeze(long timeoutNanos, Reply reply) {
+        group.freeze(timeoutNanos, new FreezeCallback() {
             @Override
             public void frozen(long freezeToken, long index, long leaderTerm) {
-                String over = ended;
-                if (over != null) {
+                String endReason = ended;
+                if (endReason != null) {
                     group.thaw(freezeToken);
-                    reply.refused(over);
+                    reply.refused(endReason);
                     return;
                 }
                 CapturedState state;
@@ -115,13 +116,13 @@ final class ShardExport {
                     state = shard.excerpt().apply(prefix).orElseGet(shard.capture());
                 } catch (RuntimeException e) {
                     group.thaw(freezeToken);
-                    reply.refused("the state cannot be held: " + e.getMessage());
-                    end("the state cannot be held");
+                    reply.refused("the replica's state cannot be captured: " + e.getMessage());
+                    end("the replica's state cannot be captured");
                     return;
                 }
                 token = freezeToken;
                 term = leaderTerm;
-                standing = true;
+                isFrozen = true;
                 copied = state instanceof MapExcerpt;
                 capture = state;
                 reply.granted(
@@ -130,26 +131,27 @@ final class ShardExport {
 
             @Override
             public void broken(String reason) {
-                if (!standing) {
+                if (!isFrozen) {
                     reply.refused(reason);
                 }
-                standing = false;
+                isFrozen = false;
                 end(reason);
             }
         });
     }
 
     /**
-     * Lets the group go on; on the loop. Granted if it stood still until now, and led: that takes a round of messages
-     * that begins now, so a replica that was replaced as leader without knowing does not pass.
+     * Unfreezes the group. Must be called on the event loop. The request is granted only if the group stayed frozen and
+     * this replica remained the leader. A new ReadIndex round confirms the leadership, which detects a leader that was
+     * replaced without knowing it.
      */
     void release(Reply reply) {
-        if (!standing || !group.thaw(token)) {
-            reply.refused("it did not stand still until the others did");
-            end("released too late");
+        if (!isFrozen || !group.thaw(token)) {
+            reply.refused("the freeze ended before all other shards were frozen");
+            end("the release request arrived after the freeze had ended");
             return;
         }
-        standing = false;
+        isFrozen = false;
         group.read(new ReadCallback() {
             @Override
             public void ready(long leaderWallMillis) {
@@ -164,19 +166,19 @@ final class ShardExport {
 
             @Override
             public void failed(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
-                reply.refused("it does not lead any more");
-                end("not the leader any more");
+                reply.refused("the replica lost its leadership");
+                end("the replica lost its leadership");
             }
         });
     }
 
-    /** Answers with blocks; on any thread. */
+    /** Replies with the blocks from {@code firstBlock} on. May be called from any thread. */
     void fetch(long firstBlock, Reply reply) {
         write(() -> {
-            String over = ended;
+            String endReason = ended;
             Spool from = spool;
-            if (over != null) {
-                reply.refused(over);
+            if (endReason != null) {
+                reply.refused(endReason);
                 return;
             }
             try {
@@ -185,15 +187,15 @@ final class ShardExport {
                 reply.granted(BackupProtocol.encode(new Fetched(
                         complete, from == null ? 0 : from.blocks(), from == null ? 0 : from.entries(), blocks)));
             } catch (IOException e) {
-                reply.refused("the export's file cannot be read: " + FileProblems.describe(e));
-                end("its file cannot be read");
+                reply.refused("the spool file cannot be read: " + FileProblems.describe(e));
+                end("the spool file cannot be read");
             }
         });
     }
 
     private void write(Runnable task) {
         try {
-            desk.writer.execute(task);
+            context.writer.execute(task);
         } catch (RuntimeException e) {
             LOG.debug("export {}: the node is closing", name, e);
             end("the node is closing");
@@ -205,15 +207,15 @@ final class ShardExport {
             return;
         }
         try {
-            desk.files.createDirectories(desk.directory);
-            spool = Spool.create(desk.files, desk.directory.resolve(name + ".spool"));
+            context.files.createDirectories(context.directory);
+            spool = Spool.create(context.files, context.directory.resolve(name + ".spool"));
             step();
         } catch (IOException e) {
-            end("its file cannot be written: " + FileProblems.describe(e));
+            end("the spool file cannot be written: " + FileProblems.describe(e));
         }
     }
 
-    /** Writes a piece, then makes room for whoever else has something to do on this thread. */
+    /** Writes the next few entries to the spool, and then yields the writer thread to other tasks. */
     private void step() {
         CapturedState state = capture;
         Spool to = spool;
@@ -221,9 +223,9 @@ final class ShardExport {
             return;
         }
         try {
-            if (desk.usableBytes.getAsLong() < desk.reserveBytes) {
-                // The log must not run out of space for the sake of an export.
-                end("its disk has less than " + (desk.reserveBytes >> 20) + " MiB left");
+            if (context.usableBytes.getAsLong() < context.reserveBytes) {
+                // An export must not use up the disk space that the log needs.
+                end("the node's disk has less than " + (context.reserveBytes >> 20) + " MiB of free space");
                 return;
             }
             long logTimeMillis = state.logTimeMillis();
@@ -265,7 +267,7 @@ final class ShardExport {
         return false;
     }
 
-    /** Frees all. Any thread; idempotent. */
+    /** Ends the export and frees its resources. May be called from any thread. Idempotent. */
     void end(String reason) {
         synchronized (this) {
             if (ended != null) {
@@ -274,16 +276,17 @@ final class ShardExport {
             ended = reason;
         }
         group.loop().executeUnlessEnded(() -> {
-            if (standing) {
-                standing = false;
+            if (isFrozen) {
+                isFrozen = false;
                 group.thaw(token);
             }
-            // From here, because only behind the loop's tasks it is known whether there is a capture.
+            // Free from the event loop, because a task that is queued there may still create a capture.
             try {
-                desk.writer.execute(this::free);
+                context.writer.execute(this::free);
             } catch (RuntimeException e) {
-                free(); // the writer has ended, so nobody uses them any more; the file goes at the next start at the
-                // latest
+                // The writer has stopped, so nothing else uses these resources. The spool file is deleted at the next
+                // start at the latest.
+                free();
             }
         });
     }
@@ -301,7 +304,7 @@ final class ShardExport {
             try {
                 done.close();
             } catch (IOException e) {
-                LOG.warn("export {}: its file could not be deleted", name, e);
+                LOG.warn("export {}: could not delete the spool file", name, e);
             }
         }
     }

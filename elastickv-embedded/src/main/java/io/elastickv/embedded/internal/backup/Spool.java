@@ -9,21 +9,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A shard's blocks on the leader's disk until they are fetched: so the replica has to hold the state still only for as
- * long as its own disk takes, however slow the node that exports. Never synced: it does not outlive the process. For
- * one thread.
+ * A temporary file on the leader's disk that stores a shard's blocks until they are fetched. The replica thus keeps its
+ * capture only for as long as the local disk needs, however slow the exporting node is. The file is never synced
+ * because it is useless after a restart. Not thread-safe.
  */
 final class Spool implements AutoCloseable {
 
-    /** So much at most leaves at once, but for a single larger block. */
+    /** The maximum size of one fetch response, unless a single block is larger. */
     private static final int FETCH_BYTES = 1 << 20;
 
-    private record Place(long offset, int length, int entries, int crc) {}
+    private record BlockLocation(long offset, int length, int entries, int crc) {}
 
     private final NodeFiles files;
     private final Path path;
     private final NodeFile file;
-    private final List<Place> places = new ArrayList<>();
+    private final List<BlockLocation> places = new ArrayList<>();
     private long end;
     private long entries;
     private boolean closed;
@@ -40,7 +40,7 @@ final class Spool implements AutoCloseable {
 
     void add(EntryBlock block) throws IOException {
         ByteBuffer bytes = block.payload().duplicate().position(0);
-        places.add(new Place(end, bytes.remaining(), block.entries(), block.crc()));
+        places.add(new BlockLocation(end, bytes.remaining(), block.entries(), block.crc()));
         while (bytes.hasRemaining()) {
             end += file.write(bytes, end);
         }
@@ -55,12 +55,12 @@ final class Spool implements AutoCloseable {
         return entries;
     }
 
-    /** Blocks from number {@code first} on, as many as are there and shall leave at once. */
+    /** Returns the available blocks from number {@code first} on, up to the size limit of one fetch response. */
     List<EntryBlock> read(long first) throws IOException {
         List<EntryBlock> blocks = new ArrayList<>();
         int bytes = 0;
         for (long i = Math.max(0, first); i < places.size(); i++) {
-            Place place = places.get((int) i);
+            BlockLocation place = places.get((int) i);
             if (!blocks.isEmpty() && bytes + place.length > FETCH_BYTES) {
                 break;
             }
@@ -70,11 +70,11 @@ final class Spool implements AutoCloseable {
         return blocks;
     }
 
-    private ByteBuffer read(Place place) throws IOException {
+    private ByteBuffer read(BlockLocation place) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(place.length);
         while (bytes.hasRemaining()) {
             if (file.read(bytes, place.offset + bytes.position()) < 0) {
-                throw new IOException(path + " was cut short at " + (place.offset + bytes.position()));
+                throw new IOException(path + " is truncated at offset " + (place.offset + bytes.position()));
             }
         }
         return bytes.flip();

@@ -12,11 +12,14 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps fencing tokens growing over a restore into a cluster whose clocks are behind the backup (ADR 0033). */
+/**
+ * Ensures that fencing tokens keep increasing when a backup is restored into a cluster whose clocks are behind the
+ * backup (ADR 0033).
+ */
 record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) {
     private static final Logger LOG = LoggerFactory.getLogger(TokenFloor.class);
 
-    /** Tells every shard, and blocks for that. */
+    /** Writes a {@link RestoreMarker} with the given time to every shard, and blocks until all markers are written. */
     void raise(long millis, long deadlineNanos) {
         if (!hasLocks() && millis <= wallMillis.getAsLong()) {
             return;
@@ -29,15 +32,18 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
             }
         } catch (ElastickvException e) {
             if (hasLocks()) {
-                throw new UnavailableException("the import has not begun: " + e.getMessage(), e);
+                throw new UnavailableException("the import did not start: " + e.getMessage(), e);
             }
             LOG.warn(
-                    "the backup is ahead of this node's clock: use no fencing tokens before {}",
+                    "the backup is ahead of this node's clock; do not use fencing tokens before {}",
                     Instant.ofEpochMilli(millis));
         }
     }
 
-    /** Not while a member runs the first release, and a new cluster takes a moment to find out. */
+    /**
+     * Returns whether the cluster supports locks. Locks are unavailable while any member runs the first release, and a
+     * new cluster needs a moment to determine its version.
+     */
     private boolean hasLocks() {
         return version.isAtLeast(ClusterVersion.SECOND);
     }

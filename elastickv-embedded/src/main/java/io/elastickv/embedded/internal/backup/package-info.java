@@ -1,7 +1,8 @@
 /**
- * Backups of the whole cluster: a consistent cut over all shards (the leaders hold writes back for a moment), its way
- * to the node that asked, the file, and the way back. Knows the shards and the network, but not how a node is put
- * together.
+ * Exports and imports backups of the whole cluster. An export takes a consistent cut across all shards, for which the
+ * leaders briefly pause writes. It then transfers the data to the requesting node and writes the backup file. An import
+ * reads the file and writes its entries to the cluster. This package depends on the shards and the network, but not on
+ * how a node is assembled.
  */
 @NullMarked
 package io.elastickv.embedded.internal.backup;

@@ -182,7 +182,7 @@ class BackupFileTest {
             assertThat(refusal(Arrays.copyOf(sound, length)).reason()).isEqualTo(Reason.DAMAGED);
         }
         assertThat(refusal(Arrays.copyOf(sound, sound.length + 1)))
-                .hasMessageContaining("at offset " + sound.length + ": 1 bytes behind the end");
+                .hasMessageContaining("at offset " + sound.length + ": 1 extra bytes follow the end");
     }
 
     @Test
@@ -201,7 +201,7 @@ class BackupFileTest {
         int from = BackupFormat.HEADER_BYTES;
         int length = BackupFormat.BLOCK_HEADER_BYTES + 0x23;
         System.arraycopy(files.content(TARGET), from, mixed, from, length);
-        assertThat(refusal(mixed)).hasMessageContaining("at offset 64: block 0 is one of another backup");
+        assertThat(refusal(mixed)).hasMessageContaining("at offset 64: block 0 belongs to another backup");
     }
 
     @Test
@@ -212,7 +212,7 @@ class BackupFileTest {
         byte[] shorter = new byte[sound.length - length];
         System.arraycopy(sound, 0, shorter, 0, from);
         System.arraycopy(sound, from + length, shorter, from, shorter.length - from);
-        assertThat(refusal(shorter)).hasMessageContaining("block 1 stands where block 0 belongs");
+        assertThat(refusal(shorter)).hasMessageContaining("found block 1 instead of block 0");
     }
 
     @Test
@@ -241,10 +241,10 @@ class BackupFileTest {
         crc.update(newer, 0, 60);
         java.nio.ByteBuffer.wrap(newer).putInt(60, (int) crc.getValue());
         assertThat(refusal(newer).reason()).isEqualTo(Reason.UNSUPPORTED);
-        assertThat(refusal(newer)).hasMessageContaining("format version 2", "known is version 1");
+        assertThat(refusal(newer)).hasMessageContaining("format version 2", "this library supports version 1");
         assertThat(refusal("#!/bin/sh and some more text, so that it is longer than a header of a backup\n"
                         .getBytes(UTF_8)))
-                .hasMessageContaining("this is no backup");
+                .hasMessageContaining("the file is not a backup");
         assertThatThrownBy(() -> BackupReader.open(new FaultyFiles(), TARGET))
                 .isInstanceOf(InvalidRequestException.class)
                 .hasMessageContaining("there is no such file");

@@ -163,9 +163,9 @@ class CutTakerTest {
     @Test
     void answersThatMakeNoSenseAreRefusals() {
         leaders = (node, method, request) -> request.shard() == 0 ? new byte[] {9, 9, 9} : granted(request);
-        assertThatThrownBy(this::take).hasMessageContaining("node n0 gave an answer: of version 9");
+        assertThatThrownBy(this::take).hasMessageContaining("node n0 sent an invalid response: an answer: of version 9");
         leaders = (node, method, request) -> request.shard() == 0 ? new byte[] {2, 1, 0} : granted(request);
-        assertThatThrownBy(this::take).hasMessageContaining("node n0 gave an answer: cut short");
+        assertThatThrownBy(this::take).hasMessageContaining("node n0 sent an invalid response: an answer: cut short");
     }
 
     @Test
@@ -180,7 +180,7 @@ class CutTakerTest {
         assertThatThrownBy(this::take)
                 .isInstanceOf(ExportFailedException.class)
                 .hasMessageContaining("in 5 attempts")
-                .hasMessageContaining("slot 7000, which none of the shards owned");
+                .hasMessageContaining("slot 7000 is owned by none of the frozen shards");
         assertThat(asked).noneMatch(call -> call.startsWith("release"));
         assertThat(asked).filteredOn(call -> call.equals("end 1 at n1")).hasSize(5);
         ShardRoute child = new ShardRoute(7, 2, right, List.of("n0", "n1", "n2"));
@@ -195,7 +195,7 @@ class CutTakerTest {
         child.learn(1, "n0");
         shards.add(child);
         leaders = (node, method, request) -> request.shard() == 7 ? standing(7, child.slots()) : granted(request);
-        assertThatThrownBy(this::take).hasMessageContaining("slot 7000, which more than one of the shards owned");
+        assertThatThrownBy(this::take).hasMessageContaining("slot 7000 is owned by more than one of the frozen shards");
         assertThat(asked).noneMatch(call -> call.startsWith("release"));
     }
 

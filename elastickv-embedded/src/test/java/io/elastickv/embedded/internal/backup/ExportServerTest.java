@@ -61,7 +61,7 @@ class ExportServerTest {
                 shard -> shard == SHARD
                         ? new ExportableShard(replica.group, () -> busy, this::capture, prefix -> Optional.empty())
                         : null,
-                new ShardExport.Desk(files, SPOOLS, writerTasks::add, () -> usableBytes, 1000));
+                new ShardExport.SpoolContext(files, SPOOLS, writerTasks::add, () -> usableBytes, 1000));
         server.register(handlers::put);
         replica.elect();
     }
@@ -228,8 +228,8 @@ class ExportServerTest {
         ask(BackupProtocol.METHOD_END, 0);
         write();
         assertThat(files.files()).isEmpty();
-        assertThat(server.underWay()).isZero();
-        assertThat(fetchRefused()).contains("nothing of the export");
+        assertThat(server.inProgress()).isZero();
+        assertThat(fetchRefused()).contains("unknown or has expired");
     }
 
     /** A fetch that reaches the writer when it has done the first step only. */
@@ -250,7 +250,7 @@ class ExportServerTest {
         // All this time n2 has led in a later term, and acknowledged writes.
         replica.receive("n2", append(5, 1, 1, 1));
         replica.manual.runUntil(() -> released.bytes != null);
-        assertThat(released.reason()).contains("does not lead any more");
+        assertThat(released.reason()).contains("lost its leadership");
         write();
         assertThat(captures.get(0).closed).isTrue();
         assertThat(files.files()).isEmpty();
@@ -260,7 +260,7 @@ class ExportServerTest {
     void aLeadershipLostWhileStandingStillSpoilsTheCut() {
         ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS).granted();
         replica.receive("n2", append(5, 1, 1, 1));
-        assertThat(ask(BackupProtocol.METHOD_RELEASE, 0).reason()).contains("did not stand still");
+        assertThat(ask(BackupProtocol.METHOD_RELEASE, 0).reason()).contains("the freeze ended before");
         write();
         assertThat(captures.get(0).closed).isTrue();
     }
@@ -275,11 +275,11 @@ class ExportServerTest {
         assertThat(replica.group.status().lastIndex()).isEqualTo(2);
         write();
         assertThat(captures.get(0).closed).isTrue();
-        assertThat(ask(BackupProtocol.METHOD_RELEASE, 0).reason()).contains("did not stand still");
+        assertThat(ask(BackupProtocol.METHOD_RELEASE, 0).reason()).contains("the freeze ended before");
         assertThat(fetchRefused()).contains("the freeze has timed out");
 
         server.expire(System.nanoTime() + 31_000_000_000L);
-        assertThat(server.underWay()).isZero();
+        assertThat(server.inProgress()).isZero();
     }
 
     @Test
@@ -299,11 +299,11 @@ class ExportServerTest {
         write();
         assertThat(files.files()).hasSize(1);
         server.expire(System.nanoTime() + 10_000_000_000L);
-        assertThat(server.underWay()).isEqualTo(1);
+        assertThat(server.inProgress()).isEqualTo(1);
         server.expire(System.nanoTime() + 31_000_000_000L);
         replica.manual.run();
         write();
-        assertThat(server.underWay()).isZero();
+        assertThat(server.inProgress()).isZero();
         assertThat(files.files()).isEmpty();
     }
 
@@ -322,7 +322,7 @@ class ExportServerTest {
         usableBytes = 999;
         cut();
         write();
-        assertThat(fetchRefused()).contains("its disk has less than");
+        assertThat(fetchRefused()).contains("the node's disk has less than");
         assertThat(captures.get(0).closed).isTrue();
     }
 
@@ -385,7 +385,7 @@ class ExportServerTest {
     @Test
     void aFollowerAndAnUnknownShardAreRefused() {
         replica.receive("n2", append(5, 1, 1, 1));
-        assertThat(ask(BackupProtocol.METHOD_PREPARE, 0).reason()).contains("does not lead");
+        assertThat(ask(BackupProtocol.METHOD_PREPARE, 0).reason()).contains("is not the leader");
         assertThat(ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS).reason()).contains("does not lead");
         Answer unknown = new Answer();
         handlers.get(BackupProtocol.METHOD_PREPARE)
