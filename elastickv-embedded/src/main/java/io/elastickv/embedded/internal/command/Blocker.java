@@ -5,9 +5,9 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 
 /**
- * A transaction that is prepared in a slot, and in the way.
+ * A transaction that is prepared in a slot and blocks another operation.
  *
- * @param overdue whether it has been for so long that others may abort it
+ * @param overdue whether the transaction has been prepared for so long that other operations may abort it
  */
 public record Blocker(TransactionId transaction, int slot, boolean overdue) implements Writable {
 

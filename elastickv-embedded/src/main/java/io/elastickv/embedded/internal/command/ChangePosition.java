@@ -4,22 +4,28 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 
-/** A place among the changes of a slot: the version of a command, and a number for each of its changes. */
+/**
+ * A position in the sequence of a slot's changes. It consists of a command's version and an ordinal that distinguishes
+ * the changes of that command.
+ */
 public record ChangePosition(long version, long ordinal) implements Writable, Comparable<ChangePosition> {
-    /** In a query: behind the latest change. */
+    /** In a query, the position after the latest change. */
     public static final ChangePosition NOW = new ChangePosition(-1, 0);
 
-    /** With the slot in it no two changes have the same one, also where different logs gave their versions. */
+    /**
+     * Returns the position of a change. The ordinal includes the slot, so positions are unique even if different shards
+     * assigned the same version.
+     */
     public static ChangePosition of(long version, int slot, int changeOfCommand) {
         return new ChangePosition(version, (long) slot << Integer.SIZE | changeOfCommand);
     }
 
-    /** Behind all changes of a command. */
+    /** Returns the position after all changes of the command with the given version. */
     public static ChangePosition after(long version) {
         return new ChangePosition(version, Long.MAX_VALUE);
     }
 
-    /** Of one that {@link #of} has made. */
+    /** Returns the slot of a position that was created by {@link #of}. */
     public int slot() {
         return (int) (ordinal >> Integer.SIZE);
     }

@@ -9,17 +9,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A change of a shard's state, as it stands in the log. Everything that could differ between replicas (time,
- * randomness) is in the {@link Envelope} or in the command itself.
+ * A change to a shard's state, in the form that is stored in the log. Every input that could differ between replicas,
+ * such as a time or a random number, is part of the command or its {@link Envelope}.
  */
 public sealed interface Command extends Encodable {
 
     /**
-     * Writes a key. Answered by {@link CommandResult.Written}.
+     * Writes a key. The result is {@link CommandResult.Written}.
      *
-     * @param condition what must hold
-     * @param expiry what becomes of the expiry; in the past, the key is deleted
-     * @param returnPrevious whether the result carries what the key had, applied or not
+     * @param condition the condition under which the write takes effect
+     * @param expiry the change to the key's expiry; a time in the past deletes the key
+     * @param returnPrevious whether the result includes the previous value, even if the write is not applied
      */
     record Put(byte[] key, byte[] value, Precondition condition, ExpiryChange expiry, boolean returnPrevious)
             implements Command, Step {
@@ -50,10 +50,11 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Deletes a key. Answered by {@link CommandResult.Written}, applied if the key existed and the condition held.
+     * Deletes a key. The result is {@link CommandResult.Written}, which is marked as applied if the key existed and the
+     * condition was met.
      *
-     * @param condition what must hold
-     * @param returnPrevious whether the result carries what the key had
+     * @param condition the condition under which the delete takes effect
+     * @param returnPrevious whether the result includes the previous value
      */
     record Delete(byte[] key, Precondition condition, boolean returnPrevious) implements Command, Step {
 
@@ -79,10 +80,11 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Adds to the decimal integer that a key holds; absent counts as 0; the expiry stays. Answered by
-     * {@link CommandResult.Incremented}, {@link CommandResult.NotAnInteger} or {@link CommandResult.Overflow}.
+     * Adds to the decimal integer that a key stores. An absent key counts as 0, and the key's expiry is unchanged. The
+     * result is {@link CommandResult.Incremented}, {@link CommandResult.NotAnInteger} or {@link
+     * CommandResult.Overflow}.
      *
-     * @param delta what to add
+     * @param delta the amount to add
      */
     record Increment(byte[] key, long delta) implements Command {
 
@@ -107,12 +109,12 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * As {@link Increment}, but says what expiry the key gets if it is absent. Answered in the same way; as a step, by
-     * a {@link CommandResult.Written} with the new value, not applied if there is none. Nodes of the first released
-     * version do not know it.
+     * Like {@link Increment}, but also sets the expiry if the key is created. The results are the same. As a step of a
+     * batch, the result is a {@link CommandResult.Written} with the new value, which is marked as not applied if the
+     * increment failed. Nodes of the first release do not support this command.
      *
-     * @param delta what to add
-     * @param expiryOfNew the expiry of a key that did not exist; in the past, there is none afterwards
+     * @param delta the amount to add
+     * @param expiryOfNew the expiry of a key that did not exist; with a time in the past, the key stays absent
      */
     record IncrementOrCreate(byte[] key, long delta, ExpiryChange expiryOfNew) implements Command, Step {
 
@@ -138,11 +140,11 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Changes the expiry of a key; with {@link ExpiryChange#NEVER} and {@link ExpiryRule#IF_ANY} it is "persist". The
-     * version of the key stays. Answered by {@link CommandResult.Expired}.
+     * Changes the expiry of a key without changing its version. {@link ExpiryChange#NEVER} with {@link
+     * ExpiryRule#IF_ANY} implements "persist". The result is {@link CommandResult.Expired}.
      *
-     * @param expiry the new expiry; in the past, the key is deleted
-     * @param rule when it takes effect
+     * @param expiry the new expiry; a time in the past deletes the key
+     * @param rule the condition under which the change takes effect
      */
     record Expire(byte[] key, ExpiryChange expiry, ExpiryRule rule) implements Command, Step {
 
@@ -168,17 +170,18 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Writes keys of one slot together, without expiry. Answered by {@link CommandResult.Count}: the number of pairs.
+     * Atomically writes keys of one slot, without expiry. The result is a {@link CommandResult.Count} of the key-value
+     * pairs.
      *
-     * @param keys the keys; of two equal ones the later wins
-     * @param values as many values
+     * @param keys the keys; if a key occurs twice, the later value wins
+     * @param values one value for each key
      */
     record PutAll(List<byte[]> keys, List<byte[]> values) implements Command {
 
-        /** Checks lengths and counts. */
+        /** Validates the number and the lengths of the keys and values. */
         public PutAll {
             if (keys.size() != values.size()) {
-                throw new IllegalArgumentException(keys.size() + " keys, " + values.size() + " values");
+                throw new IllegalArgumentException("there are " + keys.size() + " keys but " + values.size() + " values");
             }
             keys.forEach(CommandLimits::checkKey);
             values.forEach(CommandLimits::checkValue);
@@ -210,7 +213,7 @@ public sealed interface Command extends Encodable {
         }
     }
 
-    /** Deletes keys of one slot together. Answered by {@link CommandResult.Count}: how many existed. */
+    /** Atomically deletes keys of one slot. The result is a {@link CommandResult.Count} of the keys that existed. */
     record DeleteAll(List<byte[]> keys) implements Command {
 
         public DeleteAll {
@@ -229,11 +232,11 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Runs steps on keys of one slot, in order, if every requirement holds before the first. Answered by
-     * {@link CommandResult.BatchDone}.
+     * Runs a sequence of steps on keys of one slot if all requirements are met. The result is {@link
+     * CommandResult.BatchDone}.
      *
-     * @param requirements what must hold
-     * @param steps what to do
+     * @param requirements the conditions that are checked before the first step
+     * @param steps the steps, in execution order
      */
     record AtomicBatch(List<Requirement> requirements, List<Step> steps) implements Command {
         @Override
@@ -261,16 +264,16 @@ public sealed interface Command extends Encodable {
         }
     }
 
-    /** The commands on a shard as a whole. */
+    /** A command that applies to a shard as a whole. */
     sealed interface OnShard extends Command permits OwnershipCommand, LossMarker {}
 
-    /** The commands of watches, locks and transactions, which name their slot. */
+    /** A command that names its slot explicitly, such as the commands of watches, locks and transactions. */
     sealed interface OnSlot extends Command
             permits TransactionCommand, LeaseCommand, WatchCommand, RestoreMarker, LimitHistory {
         int slot();
     }
 
-    /** Deletes every key of the shard. Answered by {@link CommandResult.Done}. */
+    /** Deletes every key of the shard. The result is {@link CommandResult.Done}. */
     record Clear() implements Command {
         @Override
         public int type() {
@@ -279,9 +282,9 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Opens a session, whose id is of this entry alone. Answered by {@link CommandResult.SessionOpened}.
+     * Opens a client session, whose ID is unique to this log entry. The result is {@link CommandResult.SessionOpened}.
      *
-     * @param owner who opens it, for people: the name of a node
+     * @param owner the name of the node that opens the session, for diagnostics
      */
     record OpenSession(String owner) implements Command {
         @Override
@@ -297,17 +300,17 @@ public sealed interface Command extends Encodable {
         private byte[] ownerBytes() {
             byte[] bytes = owner.getBytes(UTF_8);
             if (bytes.length > CommandLimits.MAX_OWNER_BYTES) {
-                throw new IllegalArgumentException("session owner of " + bytes.length + " bytes");
+                throw new IllegalArgumentException("the name of the session owner is too long (" + bytes.length + " bytes)");
             }
             return bytes;
         }
     }
 
     /**
-     * Moves the log's time at least to a moment that a reader saw on a leader's clock, so that the death of a key is in
-     * the log before anyone is told of it. Answered by {@link CommandResult.Done}.
+     * Advances the log time to at least a time that a reader saw on the leader's clock. This records a key's expiry in
+     * the log before any client observes the expiry. The result is {@link CommandResult.Done}.
      *
-     * @param millis milliseconds since 1970, as {@link QueryResult.NeedsTime} gave them
+     * @param millis the time from {@link QueryResult.NeedsTime}, in milliseconds since 1970
      */
     record AdvanceTime(long millis) implements Command {
         @Override
@@ -322,10 +325,10 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Deletes those of the keys, of any slots, that are expired at the log's time. Answered by
-     * {@link CommandResult.Count}.
+     * Deletes each of the given keys that has expired by the log time. The keys may be in different slots. The result
+     * is {@link CommandResult.Count}.
      *
-     * @param keys candidates
+     * @param keys the candidates for deletion
      */
     record EvictExpired(List<byte[]> keys) implements Command {
 
@@ -345,9 +348,8 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * From now on the shard remembers so much for retries, see
-     * {@link io.elastickv.embedded.internal.shard.SessionLimits}; sessions that are idle are closed. Answered by
-     * {@link CommandResult.Done}.
+     * Sets the shard's {@link io.elastickv.embedded.internal.shard.SessionLimits} and closes idle sessions. The result
+     * is {@link CommandResult.Done}.
      */
     record LimitSessions(
             int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes)
@@ -359,7 +361,7 @@ public sealed interface Command extends Encodable {
                     || maxResultsPerSession < 1
                     || maxPayloadBytes < 0
                     || maxHeapBytes < 0) {
-                throw new IllegalArgumentException("limits of sessions that make no sense");
+                throw new IllegalArgumentException("a session limit is out of range");
             }
         }
 
@@ -388,16 +390,16 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Deletes all keys of the shard, if it owns {@code slot}, which tells where the asker has to go on. Answered by
-     * {@link CommandResult.Cleared}, or by {@link CommandResult.WrongShard}.
+     * Deletes all keys of the shard if the shard owns {@code slot}. The result is {@link CommandResult.WrongShard}, or
+     * {@link CommandResult.Cleared} with the cleared range, after which the caller continues with the next shard.
      *
-     * @param slot one of those to clear
+     * @param slot one of the slots to clear
      */
     record ClearAround(int slot) implements Command {
 
         public ClearAround {
             if (slot < 0 || slot >= ScanPosition.SLOTS) {
-                throw new IllegalArgumentException("slot = " + slot);
+                throw new IllegalArgumentException("invalid slot " + slot);
             }
         }
 
@@ -415,10 +417,10 @@ public sealed interface Command extends Encodable {
     /** One step of an {@link AtomicBatch}. */
     sealed interface Step extends Encodable {
 
-        /** The key concerned. */
+        /** Returns the key that the step operates on. */
         byte[] key();
 
-        /** Reads type and body. */
+        /** Reads a step's type code and fields. */
         static Step read(ByteReader in) {
             int type = in.getByte();
             return switch (type) {
@@ -427,12 +429,12 @@ public sealed interface Command extends Encodable {
                 case 4 -> Expire.read(in);
                 case 24 -> IncrementOrCreate.read(in);
                 case 64 -> new Get(Fields.key(in));
-                default -> throw new MalformedMessageException("step of type " + type);
+                default -> throw new MalformedMessageException("unknown step type " + type);
             };
         }
     }
 
-    /** Reads a key at this point of the batch. */
+    /** Reads a key as the preceding steps of the batch have left it. */
     record Get(byte[] key) implements Step {
 
         public Get {
@@ -451,9 +453,9 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * A condition of a whole batch.
+     * A condition for a whole batch.
      *
-     * @param condition what must hold before the first step
+     * @param condition the condition that the key must meet before the first step
      */
     record Requirement(byte[] key, Precondition condition) {
 
@@ -462,7 +464,7 @@ public sealed interface Command extends Encodable {
         }
     }
 
-    /** Reads type and body. */
+    /** Reads a command's type code and fields. */
     static Command read(ByteReader in) {
         int type = in.getByte();
         return switch (type) {
@@ -496,7 +498,7 @@ public sealed interface Command extends Encodable {
             case 47 -> new LossMarker(in.getZigzag());
             case 48 -> new RestoreMarker(Fields.slot(in), in.getZigzag());
             case 49 -> LimitHistory.read(in);
-            default -> throw new MalformedMessageException("command of type " + type);
+            default -> throw new MalformedMessageException("unknown command type " + type);
         };
     }
 }

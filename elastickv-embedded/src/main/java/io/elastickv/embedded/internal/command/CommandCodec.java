@@ -6,10 +6,13 @@ import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.nio.ByteBuffer;
 
 /**
- * The bytes of an {@link Envelope}: version (1 byte), time (8 bytes), session, sequence and sequence - ackedBelow
- * (varints), type of the command (1 byte), its fields. Version 2 is that of the few with a session of another shard: in
- * it the session is followed by when it was opened (varint). The time stands at a fixed offset because the leader
- * stamps it into bytes that another node encoded.
+ * Encodes and decodes an {@link Envelope}. The layout is: format version (1 byte), time (8 bytes), session ID, sequence
+ * number, sequence number minus {@code ackedBelow} (three varints), command type (1 byte), and the command's fields.
+ *
+ * <p>Format version 2 is used only for the few commands whose session was opened by another shard. In version 2, the
+ * session ID is followed by the time at which the session was opened (varint).
+ *
+ * <p>The time has a fixed offset because the leader stamps it into bytes that another node has encoded.
  */
 public final class CommandCodec {
 
@@ -19,7 +22,7 @@ public final class CommandCodec {
 
     private CommandCodec() {}
 
-    /** Encodes into an array of the exact size, which passes to the caller. */
+    /** Encodes an envelope into a new array of the exact size. The caller owns the array. */
     public static byte[] encode(Envelope envelope) {
         boolean foreign = envelope.openedMillis() != 0;
         return ByteWriter.encode(out -> {
@@ -34,13 +37,13 @@ public final class CommandCodec {
     }
 
     /**
-     * Overwrites the time in place, before the bytes are shared with anyone.
+     * Overwrites the time in an encoded envelope. Must be called before the array is shared.
      *
-     * @throws MalformedMessageException if these are no bytes of this codec
+     * @throws MalformedMessageException if the bytes are not an encoded envelope
      */
     public static void stampTime(byte[] encoded, long timeMillis) {
         if (encoded.length < TIME_OFFSET + Long.BYTES || !isKnown(encoded[0])) {
-            throw new MalformedMessageException("no envelope of a version that is known");
+            throw new MalformedMessageException("the envelope is truncated or has an unknown format version");
         }
         ByteBuffer.wrap(encoded).putLong(TIME_OFFSET, timeMillis);
     }
@@ -50,9 +53,9 @@ public final class CommandCodec {
     }
 
     /**
-     * Decodes; the result shares nothing with {@code encoded}.
+     * Decodes an envelope. The result shares no memory with {@code encoded}.
      *
-     * @throws MalformedMessageException if these are no bytes of this codec
+     * @throws MalformedMessageException if the bytes are not a valid envelope
      */
     public static Envelope decode(byte[] encoded) {
         return ByteReader.decode("envelope", encoded, in -> {

@@ -1,27 +1,27 @@
 package io.elastickv.embedded.internal.command;
 
-/** The sizes that a command may have; equal to those of the API, which this package does not know. */
+/** The size limits of commands. They duplicate the limits of the public API, on which this package does not depend. */
 public final class CommandLimits {
 
-    /** The longest key in bytes (64 KiB); the shortest has one. */
+    /** The maximum key length in bytes (64 KiB). The minimum is one byte. */
     public static final int MAX_KEY_BYTES = 64 * 1024;
 
-    /** The longest value in bytes (16 MiB). */
+    /** The maximum value length in bytes (16 MiB). */
     public static final int MAX_VALUE_BYTES = 16 * 1024 * 1024;
 
-    /** The longest encoded command: below the 32 MiB that a message may have, with room for the headers around it. */
+    /** The maximum size of an encoded command. It leaves room for headers within the 32 MiB limit of a message. */
     public static final int MAX_COMMAND_BYTES = 31 << 20;
 
-    /** The most bytes that the keys and values of one answer may have together (30 MiB). */
+    /** The maximum total size of the keys and values in one response (30 MiB). */
     public static final int MAX_ANSWER_BYTES = 30 << 20;
 
-    /** What a key or a value in an answer is counted for beside its bytes: at least what surrounds it. */
+    /** The overhead that is counted for each key or value in a response. It is at least the real encoding overhead. */
     public static final int ANSWER_ITEM_BYTES = 32;
 
-    /** The longest name of a session's owner in bytes of UTF-8. */
+    /** The maximum length of a session owner's name, in bytes of UTF-8. */
     public static final int MAX_OWNER_BYTES = 1024;
 
-    /** The longest encoded configuration of a group in bytes. */
+    /** The maximum size of an encoded group configuration in bytes. */
     public static final int MAX_CONFIGURATION_BYTES = 64 * 1024;
 
     private CommandLimits() {}

@@ -6,15 +6,15 @@ import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link Command} came to when its entry was applied: the same on every replica. */
+/** The result of applying a {@link Command}. Every replica computes the same result. */
 public sealed interface CommandResult extends Encodable {
 
     /**
-     * A key was, or was not, written or deleted, or read within a batch (then applied tells whether it exists).
+     * The result of writing or deleting a key, or of reading a key in a batch.
      *
-     * @param applied whether it took effect
-     * @param version the version that the key has now; 0 if it does not exist
-     * @param previous what the key had, if asked for
+     * @param applied whether the write took effect; for a read, whether the key exists
+     * @param version the key's version after the command, or 0 if the key does not exist
+     * @param previous the key's previous value, if it was requested
      */
     record Written(boolean applied, long version, @Nullable StoredValue previous) implements CommandResult {
         @Override
@@ -68,9 +68,9 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * An expiry was, or was not, changed.
+     * The result of changing a key's expiry.
      *
-     * @param applied whether the key existed and the rule held
+     * @param applied whether the key existed and the rule was met
      */
     record Expired(boolean applied) implements CommandResult {
         @Override
@@ -85,9 +85,9 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * How many keys were concerned.
+     * The result of a command that operates on several keys.
      *
-     * @param count the number
+     * @param count the number of affected keys
      */
     record Count(long count) implements CommandResult {
         @Override
@@ -102,10 +102,10 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * A batch ran, or one of its requirements did not hold.
+     * The result of a batch.
      *
-     * @param applied whether it ran
-     * @param results one for each step; empty if it did not run
+     * @param applied whether all requirements were met, so that the steps ran
+     * @param results one result per step, or an empty list if the steps did not run
      */
     record BatchDone(boolean applied, List<Written> results) implements CommandResult {
         @Override
@@ -128,10 +128,10 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * A session was opened.
+     * A client session was opened.
      *
-     * @param sessionId its id
-     * @param openedMillis when, by the log's time
+     * @param sessionId the ID of the session
+     * @param openedMillis the log time at which the session was opened
      */
     record SessionOpened(long sessionId, long openedMillis) implements CommandResult {
         @Override
@@ -147,8 +147,8 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * The session expired or never existed: this entry was not applied, an earlier one with the same sequence may have
-     * been.
+     * The session has expired or never existed. This entry was not applied, but an earlier entry with the same sequence
+     * number may have been.
      */
     record SessionUnknown() implements CommandResult {
         @Override
@@ -157,7 +157,10 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** The result of this sequence is kept no more: this entry was not applied, an earlier one may have been. */
+    /**
+     * The result for this sequence number has been discarded. This entry was not applied, but an earlier entry with the
+     * same sequence number may have been.
+     */
     record OutcomeForgotten() implements CommandResult {
         @Override
         public int type() {
@@ -166,9 +169,9 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * The shard does not own the slot of every key, or no more; nothing changed.
+     * The shard does not own the slot of at least one key. Nothing was changed.
      *
-     * @param epoch the shard's ownership, for a comparison with the asker's
+     * @param epoch the shard's ownership epoch, which the caller can compare with the epoch in its routes
      */
     record WrongShard(long epoch) implements CommandResult {
         @Override
@@ -183,8 +186,8 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * The keys of a command that needs one slot are in several; nothing changed. A router refuses such a command
-     * before.
+     * The command requires its keys to share a slot, but they do not. Nothing was changed. The router normally rejects
+     * such a command before it is proposed.
      */
     record CrossSlot() implements CommandResult {
         @Override
@@ -194,9 +197,9 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * What the batch would return is more than an answer may have; nothing changed.
+     * The results of the batch would exceed the size limit of a response. Nothing was changed.
      *
-     * @param bytes how much it would be
+     * @param bytes the estimated size of the results
      */
     record TooLarge(long bytes) implements CommandResult {
         @Override
@@ -210,7 +213,7 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** It is done, and there is nothing to tell. */
+    /** The command succeeded and has no return value. */
     record Done() implements CommandResult {
         @Override
         public int type() {
@@ -221,8 +224,7 @@ public sealed interface CommandResult extends Encodable {
     /**
      * The shard was split.
      *
-     * @param index of the log's entry that did it, which is also where the new shard's log begins: its first entry is
-     *     the next
+     * @param index the index of the split entry; the child's log starts at the next index
      */
     record ShardSplit(long index) implements CommandResult {
         @Override
@@ -237,10 +239,10 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * All keys of the shard are deleted.
+     * All keys of the shard were deleted.
      *
-     * @param first the first slot of the run of consecutive ones, owned by the shard, that the one asked for is in
-     * @param last the last slot of that run
+     * @param first the first slot of the shard's contiguous range that contains the requested slot
+     * @param last the last slot of that range
      */
     record Cleared(int first, int last) implements CommandResult {
         @Override
@@ -255,7 +257,7 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** A transaction has locked a key; nothing changed. */
+    /** A transaction has locked one of the keys. Nothing was changed. */
     record Blocked(Blocker blocker) implements CommandResult {
 
         @Override
@@ -269,7 +271,10 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** What has become of a transaction, if anything has, at this time of its primary slot's log. */
+    /**
+     * The decision on a transaction as of the log time {@code millis} of its primary slot. Both flags are false if the
+     * transaction is undecided.
+     */
     record Decided(boolean committed, boolean aborted, long millis) implements CommandResult {
 
         @Override
@@ -283,7 +288,7 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** The token of a ticket, or {@link Ticket#WAITING} and the like. */
+    /** The fencing token of a ticket, or a status code such as {@link Ticket#WAITING}. */
     record Leased(long token) implements CommandResult {
 
         @Override
@@ -297,7 +302,7 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** The command has taken effect from its slot up to this one. */
+    /** The command took effect for all slots from its own slot to {@code lastSlot}. */
     record Covered(int lastSlot) implements CommandResult {
         @Override
         public int type() {
@@ -310,7 +315,7 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** Reads type and body. */
+    /** Reads a result's type code and fields. */
     static CommandResult read(ByteReader in) {
         int type = in.getByte();
         return switch (type) {
@@ -334,7 +339,7 @@ public sealed interface CommandResult extends Encodable {
             case 41 -> new Decided(in.getBoolean(), in.getBoolean(), in.getVarint());
             case 42 -> new Leased(in.getZigzag());
             case 43 -> new Covered(Fields.slot(in));
-            default -> throw new MalformedMessageException("result of type " + type);
+            default -> throw new MalformedMessageException("unknown result type " + type);
         };
     }
 }

@@ -4,11 +4,11 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 
-/** How far the changes of the slots from {@code first} to {@code last} have been seen. */
+/** The position up to which a watch has seen the changes of the slots from {@code first} to {@code last}. */
 public record CursorRange(int first, int last, ChangePosition position) implements Writable {
     public CursorRange {
         if (first > last) {
-            throw new IllegalArgumentException("slots " + first + " to " + last);
+            throw new IllegalArgumentException("invalid slot range " + first + " to " + last);
         }
     }
 

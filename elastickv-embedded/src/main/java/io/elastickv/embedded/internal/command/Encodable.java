@@ -3,10 +3,10 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 
-/** A record that is written as a type code and its fields. */
+/** A record that is encoded as a type code followed by its fields. */
 interface Encodable extends Writable {
 
-    /** What tells the decoder which record follows; never reused. */
+    /** Returns the code that identifies the record's type to the decoder. A code is never reused. */
     int type();
 
     /** Writes the fields, if there are any. */

@@ -1,13 +1,14 @@
 package io.elastickv.embedded.internal.command;
 
 /**
- * A command with what makes it repeatable: whose it is, and when.
+ * A command together with its timestamp and the session data that makes retries safe.
  *
- * @param sessionId the session, 0 for none; without one a retry is applied again
- * @param openedMillis when another shard opened the session, by that shard's log; 0 if it is this shard's own
- * @param sequence the number of the command within its session, from 1 on, in any order; 0 without a session
- * @param ackedBelow the session's owner has the results of all smaller sequences, or gave them up: they may be
- *     forgotten
+ * @param sessionId the client session, or 0 for none; without a session, a retry is applied again
+ * @param openedMillis the log time at which another shard opened the session, or 0 if the applying shard opened it
+ * @param sequence the number of the command within its session, starting at 1, or 0 without a session; commands may
+ *     arrive in any order
+ * @param ackedBelow the client has received or abandoned the results of all smaller sequence numbers, so the shard may
+ *     discard those results
  * @param timeMillis the leader's clock in milliseconds since 1970, stamped when the command is proposed
  */
 public record Envelope(
@@ -15,17 +16,17 @@ public record Envelope(
 
     public Envelope {
         if (sessionId < 0 || openedMillis < 0 || sequence < 0 || ackedBelow < 0 || ackedBelow > sequence) {
-            throw new IllegalArgumentException("session = " + sessionId + " of " + openedMillis + ", sequence = "
+            throw new IllegalArgumentException("invalid envelope: session = " + sessionId + ", opened at = " + openedMillis + ", sequence = "
                     + sequence + ", acknowledged below = " + ackedBelow);
         }
     }
 
-    /** A command in a session of the shard that applies it, or in none. */
+    /** Creates an envelope for a session that the applying shard opened, or for no session. */
     public Envelope(long sessionId, long sequence, long ackedBelow, long timeMillis, Command command) {
         this(sessionId, 0, sequence, ackedBelow, timeMillis, command);
     }
 
-    /** A command without a session, not yet stamped. */
+    /** Returns an envelope without a session and without a timestamp. */
     public static Envelope of(Command command) {
         return new Envelope(0, 0, 0, 0, command);
     }

@@ -4,16 +4,18 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 
-/** What a write does to the expiry of its key. */
+/** The effect of a write on the expiry of its key. */
 public sealed interface ExpiryChange extends Encodable {
 
-    /** In the place of a time: the writer deletes instead. */
+    /**
+     * Returned by {@link #timeAfter} if the expiry time has already passed, in which case the write deletes the key.
+     */
     long EXPIRED_ALREADY = -1;
 
     /** The key does not expire. */
     ExpiryChange NEVER = new Never();
 
-    /** The expiry that the key has stays. */
+    /** The key keeps its current expiry. */
     ExpiryChange KEEP = new Keep();
 
     /** The key does not expire. */
@@ -24,7 +26,7 @@ public sealed interface ExpiryChange extends Encodable {
         }
     }
 
-    /** The expiry that the key has stays; a new key does not expire. */
+    /** The key keeps its current expiry. A new key does not expire. */
     record Keep() implements ExpiryChange {
         @Override
         public int type() {
@@ -33,9 +35,9 @@ public sealed interface ExpiryChange extends Encodable {
     }
 
     /**
-     * The key expires this long after the log's time at apply.
+     * The key expires after a duration, counted from the log time at which the write is applied.
      *
-     * @param millis positive
+     * @param millis the duration in milliseconds; must be positive
      */
     record After(long millis) implements ExpiryChange {
 
@@ -57,7 +59,7 @@ public sealed interface ExpiryChange extends Encodable {
     }
 
     /**
-     * The key expires at this time; when the log's time is not before it, the write deletes the key.
+     * The key expires at a fixed time. If the log time has already reached that time, the write deletes the key.
      *
      * @param epochMillis milliseconds since 1970
      */
@@ -73,7 +75,7 @@ public sealed interface ExpiryChange extends Encodable {
         }
     }
 
-    /** Reads type and body. */
+    /** Reads an expiry change's type code and fields. */
     static ExpiryChange read(ByteReader in) {
         int type = in.getByte();
         return switch (type) {
@@ -81,11 +83,11 @@ public sealed interface ExpiryChange extends Encodable {
             case 1 -> KEEP;
             case 2 -> new After(in.getVarint());
             case 3 -> new At(in.getZigzag());
-            default -> throw new MalformedMessageException("expiry of type " + type);
+            default -> throw new MalformedMessageException("unknown expiry type " + type);
         };
     }
 
-    /** The time at which a key expires after a change: 0 for never, or {@link #EXPIRED_ALREADY}. */
+    /** Returns a key's expiry time after a change, 0 if the key never expires, or {@link #EXPIRED_ALREADY}. */
     static long timeAfter(ExpiryChange change, long old, long now) {
         if (change instanceof Never) {
             return 0;

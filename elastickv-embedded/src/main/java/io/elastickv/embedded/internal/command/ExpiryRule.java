@@ -2,7 +2,10 @@ package io.elastickv.embedded.internal.command;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 
-/** When a change of expiry takes effect on an existing key. A key without expiry counts as never expiring. */
+/**
+ * The condition under which the expiry of an existing key is changed. In comparisons, a key without an expiry counts as
+ * expiring infinitely late.
+ */
 public enum ExpiryRule {
     /** Always. */
     ALWAYS(0),

@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.Arrays;
 import java.util.List;
 
-/** Fields that many commands, queries and results have, read within their limits. */
+/** Reads and writes the fields that many commands, queries and results share. Reads enforce the size limits. */
 final class Fields {
 
     private Fields() {}
@@ -33,12 +33,12 @@ final class Fields {
         out.putVarint(keys.size()).putEach(keys, out::putBytes);
     }
 
-    /** The name of a node. */
+    /** Reads the name of a node. */
     static String owner(ByteReader in) {
         byte[] bytes = in.getBytes(CommandLimits.MAX_OWNER_BYTES);
         String owner = new String(bytes, UTF_8);
         if (!Arrays.equals(owner.getBytes(UTF_8), bytes)) {
-            throw new MalformedMessageException("the owner is not UTF-8");
+            throw new MalformedMessageException("the owner's name is not valid UTF-8");
         }
         return owner;
     }

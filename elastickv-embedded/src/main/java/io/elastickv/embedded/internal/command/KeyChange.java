@@ -5,11 +5,11 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 import java.util.List;
 
-/** A change of a watched key; the value is empty unless it is a put. */
+/** A change to a watched key. The value is empty unless the change is a put. */
 public record KeyChange(ChangePosition position, Kind kind, byte[] key, byte[] value) implements Writable {
     private static final List<Kind> KINDS = List.of(Kind.PUT, Kind.DELETE, Kind.EXPIRE);
 
-    /** What has happened. */
+    /** The kind of change. */
     public enum Kind {
         PUT,
         DELETE,

@@ -5,7 +5,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 import java.util.Arrays;
 
-/** What a watch is on: one key, or all with a prefix. */
+/** Selects the keys of a watch: either a single key, or all keys with a prefix. */
 public record KeySelector(byte[] bytes, boolean exact) implements Writable {
     public boolean matches(byte[] key) {
         return (exact ? key.length == bytes.length : key.length >= bytes.length)

@@ -4,13 +4,13 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.List;
 
-/** Changes the queue of a lock or semaphore (ADR 0032). Answered by {@link CommandResult.Leased}. */
+/** Changes the queue of a lock or semaphore (ADR 0032). The result is {@link CommandResult.Leased}. */
 public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket) implements Command.OnSlot {
     public static final int MAX_NAME_BYTES = 1024;
 
     private static final List<Action> ACTIONS = List.of(Action.TRY, Action.QUEUE, Action.RENEW, Action.RELEASE);
 
-    /** What becomes of the ticket. {@code TRY} admits it only if it is granted at once. */
+    /** The action to perform on the ticket. {@code TRY} adds the ticket only if it can be granted immediately. */
     public enum Action {
         TRY,
         QUEUE,

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
- * Committed entries may be missing before this one (ADR 0033). Versions go on from this time, and watches are reset.
- * Answered by {@link CommandResult.Done}.
+ * Marks that committed entries before this entry may have been lost (ADR 0033). Later versions are derived from the
+ * time {@code millis}, and all watches are reset. The result is {@link CommandResult.Done}.
  */
 public record LossMarker(long millis) implements Command.OnShard {
     @Override

@@ -3,31 +3,32 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
-/** The steps of splits and merges: they change which slots a shard owns. */
+/** The commands that perform splits and merges by changing which slots a shard owns. */
 public sealed interface OwnershipCommand extends Command.OnShard {
 
     /**
-     * Splits the shard: its slots from {@code firstSlot} on become a shard of their own, in the hands of the same
-     * replicas. Answered by {@link CommandResult.ShardSplit}, or by {@link CommandResult.WrongShard} if the shard has
-     * another epoch, so that it is split once however often this is proposed, or if nothing would be left on one side.
+     * Splits the shard. The slots from {@code firstSlot} on become a new shard whose replicas are on the same nodes.
+     * The result is {@link CommandResult.ShardSplit}. The result is {@link CommandResult.WrongShard} if either side
+     * would be empty or if the shard's epoch is not the expected one. The epoch check ensures that a repeated proposal
+     * splits the shard only once.
      *
-     * @param expectedEpoch of the shard's ownership before
-     * @param epoch of the shard's ownership after
-     * @param firstSlot the first slot of the new shard, which gets all from there on
-     * @param newShard the new shard's id
-     * @param newEpoch of the new shard's ownership
-     * @param configuration the members of the new shard's group at its beginning, as the consensus encodes them
+     * @param expectedEpoch the shard's epoch before the split
+     * @param epoch the shard's epoch after the split
+     * @param firstSlot the first slot of the new shard, which also receives all higher slots
+     * @param newShard the ID of the new shard
+     * @param newEpoch the epoch of the new shard
+     * @param configuration the initial Raft configuration of the new shard, as encoded by the Raft layer
      */
     record SplitShard(long expectedEpoch, long epoch, int firstSlot, int newShard, long newEpoch, byte[] configuration)
             implements OwnershipCommand {
 
-        /** Checks the numbers and the length. */
+        /** Validates the slot, the shard ID and the length of the configuration. */
         public SplitShard {
             if (firstSlot < 1 || firstSlot >= ScanPosition.SLOTS || newShard < 0) {
-                throw new IllegalArgumentException("firstSlot = " + firstSlot + ", newShard = " + newShard);
+                throw new IllegalArgumentException("invalid split: firstSlot = " + firstSlot + ", newShard = " + newShard);
             }
             if (configuration.length > CommandLimits.MAX_CONFIGURATION_BYTES) {
-                throw new IllegalArgumentException("configuration of " + configuration.length + " bytes");
+                throw new IllegalArgumentException("the configuration is too large (" + configuration.length + " bytes)");
             }
         }
 
@@ -58,15 +59,16 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * The shard gives slots away: it serves them no more, and keeps what they have until {@link DropSlots}. Answered by
-     * {@link CommandResult.Done}, also if that was done before, or by {@link CommandResult.WrongShard} if the shard has
-     * another epoch, or the slots are not the first of those that it has, or it keeps others already.
+     * Hands slots over to another shard. This shard stops serving the slots, but keeps their entries until {@link
+     * DropSlots}. The result is {@link CommandResult.Done}, even for a repeated command. The result is {@link
+     * CommandResult.WrongShard} if the epoch is not the expected one, if the slots are not the shard's lowest slots, or
+     * if the shard still keeps the entries of an earlier handover.
      *
-     * @param expectedEpoch of the shard's ownership before
-     * @param epoch of the shard's ownership after
-     * @param first the first slot of the shard
-     * @param last the last slot that is given away
-     * @param to the shard that takes them in
+     * @param expectedEpoch the shard's epoch before the handover
+     * @param epoch the shard's epoch after the handover
+     * @param first the shard's first slot
+     * @param last the last slot to hand over
+     * @param to the shard that receives the slots
      */
     record GiveSlots(long expectedEpoch, long epoch, int first, int last, int to) implements OwnershipCommand {
 
@@ -95,15 +97,15 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * The shard takes slots in that another one gave away, and serves them from now on. Answered by
-     * {@link CommandResult.Done}, also if that was done before, or by {@link CommandResult.WrongShard} if its epoch is
-     * not below, or the slots do not follow its own.
+     * Takes over slots that another shard has handed over, and starts to serve them. The result is {@link
+     * CommandResult.Done}, even for a repeated command. The result is {@link CommandResult.WrongShard} if this shard's
+     * epoch is not lower than {@code epoch}, or if the slots do not directly follow this shard's slots.
      *
-     * @param from the shard that gave them away
-     * @param epoch of {@link GiveSlots}; of the shard's ownership after
-     * @param first the first of the slots
-     * @param last the last of them
-     * @param piece what they have
+     * @param from the shard that handed over the slots
+     * @param epoch the epoch of the {@link GiveSlots} command, which becomes this shard's epoch
+     * @param first the first slot to take over
+     * @param last the last slot to take over
+     * @param piece the merge chunk with the entries of the slots
      */
     record AbsorbSlots(int from, long epoch, int first, int last, Piece piece) implements OwnershipCommand {
 
@@ -132,14 +134,15 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * A part of what the shard takes in, where that is too much for one entry: each is kept, and the last one does what
-     * {@link AbsorbSlots} does, with all of them. Answered as that is, also by {@link CommandResult.WrongShard} if the
-     * part before it is not there.
+     * One part of a merge chunk that is too large for a single log entry. The shard buffers the parts, and the last
+     * part acts like an {@link AbsorbSlots} with the whole chunk. The results are the same as for {@link AbsorbSlots}.
+     * The result is also {@link CommandResult.WrongShard} if the preceding part is missing.
      *
-     * @param attempt the same for all parts that belong together, and for no others of these slots
-     * @param number from 0 on
-     * @param isLast whether there are no more
-     * @param slots with this part of what they have
+     * @param attempt identifies the transfer; the same for all its parts, and different for any other transfer of these
+     *     slots
+     * @param number the position of the part, starting at 0
+     * @param isLast whether this is the last part
+     * @param slots the slots, with this part of the chunk
      */
     record AbsorbPart(long attempt, int number, boolean isLast, AbsorbSlots slots) implements OwnershipCommand {
 
@@ -161,7 +164,7 @@ public sealed interface OwnershipCommand extends Command.OnShard {
                     in.getVarint(), in.getVarint(Integer.MAX_VALUE), in.getBoolean(), AbsorbSlots.read(in));
         }
 
-        /** Whether {@code before} is a part of the same whole. */
+        /** Returns whether {@code before} belongs to the same transfer as this part. */
         public boolean continues(AbsorbPart before) {
             return attempt == before.attempt
                     && slots.from == before.slots.from
@@ -172,10 +175,11 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * The shard deletes what the slots have that it gave away. Answered by {@link CommandResult.Done}, also if there is
-     * nothing, or by {@link CommandResult.WrongShard} if what there is was given away in another epoch.
+     * Deletes the entries of the slots that the shard has handed over. The result is {@link CommandResult.Done}, even
+     * if there is nothing to delete. The result is {@link CommandResult.WrongShard} if the kept slots were handed over
+     * in a different epoch.
      *
-     * @param epoch of {@link GiveSlots}
+     * @param epoch the epoch of the {@link GiveSlots} command
      */
     record DropSlots(long epoch) implements OwnershipCommand {
         @Override
@@ -190,12 +194,12 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * The shard goes on to another epoch and owns what it owned: no {@link SplitShard} or {@link GiveSlots} that
-     * expects the one before can happen any more. Answered by {@link CommandResult.Done}, or by
-     * {@link CommandResult.WrongShard} if the shard has another epoch already.
+     * Raises the shard's epoch without changing its slots. Afterwards, a {@link SplitShard} or {@link GiveSlots} that
+     * expects the old epoch cannot take effect. The result is {@link CommandResult.Done}, or {@link
+     * CommandResult.WrongShard} if the shard's epoch is not the expected one.
      *
-     * @param expectedEpoch of the shard's ownership before
-     * @param epoch of the shard's ownership after
+     * @param expectedEpoch the shard's epoch before the command
+     * @param epoch the shard's epoch after the command
      */
     record RaiseEpoch(long expectedEpoch, long epoch) implements OwnershipCommand {
         @Override
@@ -212,7 +216,7 @@ public sealed interface OwnershipCommand extends Command.OnShard {
 
     private static void checkSlots(int first, int last) {
         if (first < 0 || first > last || last >= ScanPosition.SLOTS) {
-            throw new IllegalArgumentException("slots " + first + " to " + last);
+            throw new IllegalArgumentException("invalid slot range " + first + " to " + last);
         }
     }
 }

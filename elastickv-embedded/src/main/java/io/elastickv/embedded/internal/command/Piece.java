@@ -8,17 +8,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What goes from one shard to another with some slots: the entries, and what is remembered of sessions, so that a retry
- * is answered by the new owner as the old one would have.
+ * A merge chunk: the data that moves from one shard to another together with some slots. The chunk contains the entries
+ * and the client sessions, so that the new owner answers a retry as the old owner would have.
  *
- * @param logTimeMillis the log's time of the old owner: what was expired there stays so
- * @param versionFloor no version that the old owner gave in these slots is larger
- * @param entries of these slots, also expired ones: a watch has yet to be told of them
- * @param sessions all of the old owner
+ * @param logTimeMillis the old owner's log time, which keeps expired entries expired at the new owner
+ * @param versionFloor an upper bound for the versions that the old owner assigned in these slots
+ * @param entries the entries of the slots, including expired entries, whose expiry must still be reported to watches
+ * @param sessions all sessions of the old owner
  */
 public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, List<Session> sessions) {
 
-    /** An entry. */
+    /** A key with its stored value. */
     public record Entry(byte[] key, StoredValue value) implements Writable {
         @Override
         public void writeTo(ByteWriter out) {
@@ -26,7 +26,7 @@ public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, 
         }
     }
 
-    /** A result that is remembered. */
+    /** The retained result of a command. */
     public record Result(long sequence, CommandResult result) implements Writable {
         @Override
         public void writeTo(ByteWriter out) {
@@ -35,12 +35,12 @@ public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, 
     }
 
     /**
-     * A session.
+     * A client session.
      *
-     * @param id its id; 0 for all that were closed, of which only the last use counts
-     * @param lastUseMillis when it was used last, by the log's time
-     * @param floor smaller sequences are forgotten
-     * @param results in the order of their sequences
+     * @param id the session's ID, or 0 for the record of all closed sessions, which uses only {@code lastUseMillis}
+     * @param lastUseMillis the log time of the session's last use
+     * @param floor the results of smaller sequence numbers have been discarded
+     * @param results the retained results, ordered by sequence number
      */
     public record Session(long id, long lastUseMillis, long floor, List<Result> results) implements Writable {
         public Session {

@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Divides a {@link Piece} that is too large for one command. */
+/** Divides a merge chunk ({@link Piece}) that is too large for one command into parts. */
 public final class PieceParts {
 
     private final Piece whole;
@@ -20,8 +20,8 @@ public final class PieceParts {
     }
 
     /**
-     * Parts of about {@code mostBytes} at most, or of a single entry or result that is larger; one at least. A session
-     * whose results are in several parts is in each of these.
+     * Divides a chunk into one or more parts of at most about {@code mostBytes} each. A single entry or result that is
+     * larger gets its own part. If a session's results span several parts, the session appears in each of those parts.
      */
     public static List<Piece> of(Piece whole, int mostBytes) {
         PieceParts division = new PieceParts(whole, mostBytes);

@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 
-/** What must be true of a key, at the moment of apply, for a write to take effect. */
+/** A condition that a key must meet when a write is applied, or else the write has no effect. */
 public sealed interface Precondition extends Encodable {
 
     /** Always true. */
@@ -56,7 +56,7 @@ public sealed interface Precondition extends Encodable {
     /**
      * The key exists with this value.
      *
-     * @param value compared byte by byte
+     * @param value the expected value, which is compared byte by byte
      */
     record ValueIs(byte[] value) implements Precondition {
 
@@ -76,9 +76,9 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * The key exists with this version and this expiry.
+     * The key exists with this version and this expiry time.
      *
-     * @param expiresAtMillis when it expires, in milliseconds since 1970; 0 for never
+     * @param expiresAtMillis the expected expiry time in milliseconds since 1970, or 0 for no expiry
      */
     record Unchanged(long version, long expiresAtMillis) implements Precondition {
         @Override
@@ -93,7 +93,10 @@ public sealed interface Precondition extends Encodable {
         }
     }
 
-    /** The key is the queue of a lock, in which this token is held. Only as a requirement of a batch. */
+    /**
+     * The key stores the queue of a lock, and the grant with this fencing token is still held. Valid only as a
+     * requirement of a batch.
+     */
     record Held(long token) implements Precondition {
 
         @Override
@@ -107,7 +110,7 @@ public sealed interface Precondition extends Encodable {
         }
     }
 
-    /** Reads type and body. */
+    /** Reads a precondition's type code and fields. */
     static Precondition read(ByteReader in) {
         int type = in.getByte();
         return switch (type) {
@@ -118,7 +121,7 @@ public sealed interface Precondition extends Encodable {
             case 4 -> new ValueIs(Fields.value(in));
             case 5 -> new Unchanged(in.getVarint(), in.getVarint());
             case 6 -> new Held(in.getVarint());
-            default -> throw new MalformedMessageException("precondition of type " + type);
+            default -> throw new MalformedMessageException("unknown precondition type " + type);
         };
     }
 }

@@ -5,10 +5,13 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.List;
 
-/** A read of a shard's state. It is in no log; it travels between nodes when the asker has no replica. */
+/**
+ * A read of a shard's state. Queries are never written to the log. A query is sent to another node if the calling node
+ * has no replica of the shard.
+ */
 public sealed interface Query extends Encodable {
 
-    /** Reads a key. Answered by {@link QueryResult.Value}. */
+    /** Reads a key. The result is {@link QueryResult.Value}. */
     record Get(byte[] key) implements Query {
 
         public Get {
@@ -26,7 +29,7 @@ public sealed interface Query extends Encodable {
         }
     }
 
-    /** Reads what is known of a key without its value. Answered by {@link QueryResult.Described}. */
+    /** Reads a key's metadata without its value. The result is {@link QueryResult.Described}. */
     record Describe(byte[] key) implements Query {
 
         public Describe {
@@ -45,7 +48,7 @@ public sealed interface Query extends Encodable {
     }
 
     /**
-     * Reads several keys of the shard: at one point in time if they share a slot. Answered by
+     * Reads several keys of the shard. If the keys share a slot, the read is a consistent snapshot. The result is
      * {@link QueryResult.Values}.
      */
     record GetMany(List<byte[]> keys) implements Query {
@@ -66,11 +69,11 @@ public sealed interface Query extends Encodable {
     }
 
     /**
-     * Reads keys in scan order, to the end of the run of consecutive slots that the shard owns at most. Answered by
-     * {@link QueryResult.Page}.
+     * Reads keys in scan order, at most up to the end of the shard's contiguous range of slots. The result is {@link
+     * QueryResult.Page}.
      *
-     * @param cursor a {@link ScanPosition} in a slot of this shard, with the scan's id
-     * @param limit about how many, from 1 on
+     * @param cursor an encoded {@link ScanPosition} in a slot of this shard, including the scan's ID
+     * @param limit the approximate number of keys to return; at least 1
      */
     record Scan(long cursor, int limit) implements Query {
 
@@ -92,7 +95,8 @@ public sealed interface Query extends Encodable {
     }
 
     /**
-     * Counts the keys of the shard, those expired but not yet removed included. Answered by {@link QueryResult.Count}.
+     * Counts the keys of the shard, including expired keys that are not removed yet. The result is {@link
+     * QueryResult.Count}.
      */
     record Size() implements Query {
         @Override
@@ -101,7 +105,10 @@ public sealed interface Query extends Encodable {
         }
     }
 
-    /** Counts the keys of a slot, those expired but not yet removed included. Answered by {@link QueryResult.Count}. */
+    /**
+     * Counts the keys of a slot, including expired keys that are not removed yet. The result is {@link
+     * QueryResult.Count}.
+     */
     record SlotSize(int slot) implements Query {
 
         public SlotSize {
@@ -120,9 +127,9 @@ public sealed interface Query extends Encodable {
     }
 
     /**
-     * Lists keys of a slot. Answered by {@link QueryResult.Keys}.
+     * Lists the keys of a slot. The result is {@link QueryResult.Keys}.
      *
-     * @param limit at most how many, from 1 on
+     * @param limit the maximum number of keys; at least 1
      */
     record SlotKeys(int slot, int limit) implements Query {
 
@@ -144,9 +151,9 @@ public sealed interface Query extends Encodable {
     }
 
     /**
-     * Picks some key. Answered by {@link QueryResult.Keys} with one key or none.
+     * Picks a random key. The result is {@link QueryResult.Keys} with at most one key.
      *
-     * @param seed what decides which
+     * @param seed the random seed that selects the key
      */
     record RandomKey(long seed) implements Query {
         @Override
@@ -161,8 +168,9 @@ public sealed interface Query extends Encodable {
     }
 
     /**
-     * Counts the keys of consecutive slots, as far as the shard owns them, those expired but not yet removed included.
-     * Answered by {@link QueryResult.Counted}, or by {@link QueryResult.WrongShard} if the first is not owned.
+     * Counts the keys in a range of slots, stopping at the first slot that the shard does not own. The count includes
+     * expired keys that are not removed yet. The result is {@link QueryResult.Counted}, or {@link
+     * QueryResult.WrongShard} if the shard does not own the first slot.
      *
      * @param first the first slot
      * @param last the last slot
@@ -173,7 +181,7 @@ public sealed interface Query extends Encodable {
             checkSlot(first);
             checkSlot(last);
             if (first > last) {
-                throw new IllegalArgumentException("slots " + first + " to " + last);
+                throw new IllegalArgumentException("invalid slot range " + first + " to " + last);
             }
         }
 
@@ -189,14 +197,14 @@ public sealed interface Query extends Encodable {
         }
     }
 
-    /** A query that names its slot. */
+    /** A query that names its slot explicitly. */
     sealed interface OnSlot extends Query permits SlotQuery {
         int slot();
     }
 
     private static void checkSlot(int slot) {
         if (slot < 0 || slot >= ScanPosition.SLOTS) {
-            throw new IllegalArgumentException("slot = " + slot);
+            throw new IllegalArgumentException("invalid slot " + slot);
         }
     }
 
@@ -206,7 +214,7 @@ public sealed interface Query extends Encodable {
         }
     }
 
-    /** Reads type and body. */
+    /** Reads a query's type code and fields. */
     static Query read(ByteReader in) {
         int type = in.getByte();
         return switch (type) {
@@ -223,7 +231,7 @@ public sealed interface Query extends Encodable {
             case 11 -> SlotQuery.Changes.read(in);
             case 12 -> new SlotQuery.Observe(Fields.slot(in), Fields.keys(in), in.getBoolean(), in.getBoolean());
             case 13 -> new SlotQuery.Turn(Fields.slot(in), in.getBytes(LeaseCommand.MAX_NAME_BYTES), in.getLong());
-            default -> throw new MalformedMessageException("query of type " + type);
+            default -> throw new MalformedMessageException("unknown query type " + type);
         };
     }
 }

@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The answer to a {@link Query}. */
+/** The result of a {@link Query}. */
 public sealed interface QueryResult extends Encodable {
 
     /**
-     * What a key has.
+     * The value of a key.
      *
-     * @param value null if the key does not exist
+     * @param value the stored value, or null if the key does not exist
      */
     record Value(@Nullable StoredValue value) implements QueryResult {
         @Override
@@ -28,13 +28,13 @@ public sealed interface QueryResult extends Encodable {
     }
 
     /**
-     * What is known of a key.
+     * The metadata of a key.
      *
-     * @param exists whether it exists; if not, the rest is 0
-     * @param version its version
-     * @param valueLength the length of its value in bytes
-     * @param expiresAtMillis when it expires, in milliseconds since 1970; 0 for never
-     * @param timeToLiveMillis how long it still lives, if it expires; positive
+     * @param exists whether the key exists; if it does not, all other fields are 0
+     * @param version the key's version
+     * @param valueLength the length of the value in bytes
+     * @param expiresAtMillis the expiry time in milliseconds since 1970, or 0 if the key never expires
+     * @param timeToLiveMillis the remaining time until the key expires, which is positive if the key has an expiry
      */
     record Described(boolean exists, long version, int valueLength, long expiresAtMillis, long timeToLiveMillis)
             implements QueryResult {
@@ -63,10 +63,10 @@ public sealed interface QueryResult extends Encodable {
     }
 
     /**
-     * What several keys have.
+     * The values of several keys.
      *
-     * @param values in the order asked; null for a key that does not exist
-     * @param atomic whether they were read at one point in time
+     * @param values the values in the order of the requested keys, with null for a key that does not exist
+     * @param atomic whether the values are a consistent snapshot
      */
     record Values(List<@Nullable StoredValue> values, boolean atomic) implements QueryResult {
         @Override
@@ -95,11 +95,11 @@ public sealed interface QueryResult extends Encodable {
     }
 
     /**
-     * A page of a scan.
+     * One page of a scan.
      *
-     * @param keys the keys, possibly none, possibly more than the limit
-     * @param nextCursor where to go on: a {@link ScanPosition} of this shard, or the first one behind the shard's run
-     *     of slots, or 0 after the last slot of all
+     * @param keys the keys; the list may be empty or longer than the limit
+     * @param nextCursor the encoded {@link ScanPosition} at which the scan continues, which is either in this shard or
+     *     directly after the shard's range of slots; 0 after the last slot of the key space
      */
     record Page(List<byte[]> keys, long nextCursor) implements QueryResult {
         @Override
@@ -115,9 +115,9 @@ public sealed interface QueryResult extends Encodable {
     }
 
     /**
-     * A number of keys.
+     * The result of counting keys.
      *
-     * @param count the number
+     * @param count the number of keys
      */
     record Count(long count) implements QueryResult {
         @Override
@@ -131,7 +131,7 @@ public sealed interface QueryResult extends Encodable {
         }
     }
 
-    /** Some keys. */
+    /** A list of keys. */
     record Keys(List<byte[]> keys) implements QueryResult {
         @Override
         public int type() {
@@ -145,9 +145,9 @@ public sealed interface QueryResult extends Encodable {
     }
 
     /**
-     * The shard does not own the slot of every key.
+     * The shard does not own the slot of at least one key.
      *
-     * @param epoch the shard's ownership, for a comparison with the asker's
+     * @param epoch the shard's ownership epoch, which the caller can compare with the epoch in its routes
      */
     record WrongShard(long epoch) implements QueryResult {
         @Override
@@ -162,10 +162,11 @@ public sealed interface QueryResult extends Encodable {
     }
 
     /**
-     * By the clock of the read a key is dead, by the log it still lives: propose {@link Command.AdvanceTime} and ask
-     * again after its apply. Otherwise a replica that is asked next could show the key alive again.
+     * A key has expired by the time of the read, but not yet by the log time. The caller must propose {@link
+     * Command.AdvanceTime} and repeat the query after that command is applied. Otherwise a later read from another
+     * replica could return the expired key again.
      *
-     * @param millis what to propose
+     * @param millis the time to propose
      */
     record NeedsTime(long millis) implements QueryResult {
         @Override
@@ -180,10 +181,10 @@ public sealed interface QueryResult extends Encodable {
     }
 
     /**
-     * A number of keys.
+     * The result of counting the keys in a range of slots.
      *
-     * @param count the number
-     * @param last the last slot that was counted; the shard does not own the next, or it was not asked for
+     * @param count the number of keys
+     * @param last the last slot that was counted, which ends either the requested range or the shard's range
      */
     record Counted(long count, int last) implements QueryResult {
         @Override
@@ -198,7 +199,10 @@ public sealed interface QueryResult extends Encodable {
         }
     }
 
-    /** What was asked for is more than an answer may have: ask for less at a time. One value alone never is. */
+    /**
+     * The result would exceed the size limit of a response, so the caller must request fewer keys at a time. A single
+     * value always fits.
+     */
     record TooLarge() implements QueryResult {
         @Override
         public int type() {
@@ -206,7 +210,7 @@ public sealed interface QueryResult extends Encodable {
         }
     }
 
-    /** A transaction may have written a key, and has not finished. */
+    /** An unfinished transaction may have written one of the keys. */
     record Blocked(Blocker blocker) implements QueryResult {
 
         @Override
@@ -220,10 +224,10 @@ public sealed interface QueryResult extends Encodable {
         }
     }
 
-    /** The answer to a {@link Query.OnSlot}. */
+    /** The result of a {@link Query.OnSlot}. */
     sealed interface OnSlot extends QueryResult permits SlotAnswer {}
 
-    /** Reads type and body. */
+    /** Reads a result's type code and fields. */
     static QueryResult read(ByteReader in) {
         int type = in.getByte();
         return switch (type) {
@@ -242,7 +246,7 @@ public sealed interface QueryResult extends Encodable {
             case 13 -> SlotAnswer.Changes.read(in);
             case 14 -> SlotAnswer.Observed.read(in);
             case 15 -> new SlotAnswer.Turn(in.getZigzag(), in.getBoolean(), Fields.owner(in));
-            default -> throw new MalformedMessageException("query result of type " + type);
+            default -> throw new MalformedMessageException("unknown query result type " + type);
         };
     }
 }

@@ -3,8 +3,9 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
- * A backup of this time is being restored. If the shard that owns the slot is behind it, its versions, and so its
- * fencing tokens, go on from there (ADR 0033). Answered by {@link CommandResult.Covered}.
+ * Marks that a backup from the time {@code millis} is being restored. If the log time of the shard that owns the slot
+ * is earlier, the shard derives its later versions, and thus its fencing tokens, from {@code millis} (ADR 0033). The
+ * result is {@link CommandResult.Covered}.
  */
 public record RestoreMarker(int slot, long millis) implements Command.OnSlot {
     @Override

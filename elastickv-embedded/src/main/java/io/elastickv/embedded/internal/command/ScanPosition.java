@@ -3,14 +3,16 @@ package io.elastickv.embedded.internal.command;
 import java.util.zip.CRC32C;
 
 /**
- * A position in the scan order, which is by slot and then by a hash of the key: the same on every replica, whatever its
- * storage looks like. As a cursor it is one number: slot (14 bits), hash (24 bits), scan id (15 bits), from the top.
- * That is below 2^53, as there are Redis clients that keep cursors in floating point numbers. Keys of one slot with
- * equal hashes are never separated by a page's end.
+ * A position in the scan order. Keys are ordered by slot and then by a hash of the key, so the order is the same on
+ * every replica regardless of its storage layout. A page never ends between two keys that have the same slot and hash.
  *
- * @param hash the hash, not negative
- * @param scanId made up at random, not 0, by the node that starts the scan and kept to its end; it tells replicas which
- *     snapshots of keys belong to this scan. 0 stands for an unknown scan
+ * <p>A cursor packs a position into one number. From the most significant bit down, it holds the slot (14 bits), the
+ * hash (24 bits) and the scan ID (15 bits). Cursors are below 2^53 because some Redis clients store them as
+ * floating-point numbers.
+ *
+ * @param hash the key hash; not negative
+ * @param scanId a random nonzero ID that the node chooses when it starts the scan and keeps until the scan ends.
+ *     Replicas use the ID to find the key snapshots of the scan. 0 means that the scan is unknown.
  */
 public record ScanPosition(int slot, int hash, int scanId) {
 
@@ -25,19 +27,19 @@ public record ScanPosition(int slot, int hash, int scanId) {
     public ScanPosition {
         if (slot < 0 || slot >= SLOTS || hash < 0 || hash > MAX_HASH || scanId < 0 || scanId > MAX_SCAN_ID) {
             throw new IllegalArgumentException(
-                    "scan position: slot = " + slot + ", hash = " + hash + ", scan id = " + scanId);
+                    "invalid scan position: slot = " + slot + ", hash = " + hash + ", scan id = " + scanId);
         }
     }
 
-    /** The position as one number. */
+    /** Returns this position encoded as a cursor. */
     public long toCursor() {
         return (long) slot << 39 | (long) hash << 15 | scanId;
     }
 
     /**
-     * The position that a number stands for.
+     * Decodes a cursor.
      *
-     * @throws IllegalArgumentException if it is none
+     * @throws IllegalArgumentException if the number is not a valid cursor
      */
     public static ScanPosition ofCursor(long cursor) {
         if (cursor < 0 || cursor >>> 53 != 0) {
@@ -46,17 +48,17 @@ public record ScanPosition(int slot, int hash, int scanId) {
         return new ScanPosition((int) (cursor >>> 39), (int) (cursor >>> 15) & MAX_HASH, (int) cursor & MAX_SCAN_ID);
     }
 
-    /** Slot and hash as one number that sorts in scan order. */
+    /** Combines a slot and a hash into one number that sorts in scan order. */
     public static long order(int slot, int hash) {
         return (long) slot << 32 | hash;
     }
 
-    /** Slot and hash of this position as one number that sorts in scan order. */
+    /** Returns this position's slot and hash as one number that sorts in scan order. */
     public long order() {
         return order(slot, hash);
     }
 
-    /** The hash that orders keys within a slot: the upper 24 bits of the key's CRC32C. */
+    /** Returns the hash that orders keys within a slot, which is the upper 24 bits of the key's CRC32C. */
     public static int hash(byte[] key) {
         CRC32C crc = new CRC32C();
         crc.update(key, 0, key.length);

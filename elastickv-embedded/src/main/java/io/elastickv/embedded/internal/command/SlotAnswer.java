@@ -8,9 +8,12 @@ import io.elastickv.embedded.internal.codec.Writable;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The answers to {@link SlotQuery}s. */
+/** The result of a {@link SlotQuery}. */
 public sealed interface SlotAnswer extends QueryResult.OnSlot {
-    /** A page, and where to go on; at the end that is behind the last slot. */
+    /**
+     * A page of a map's entries, and the position at which the next page starts. After the last page, {@code nextSlot}
+     * is one more than the last slot that was read.
+     */
     record Entries(long count, List<Piece.Entry> entries, int nextSlot, byte[] afterKey) implements SlotAnswer {
 
         @Override
@@ -33,12 +36,15 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
         }
     }
 
-    /** The changes of consecutive slots, as far as the shard owns them. */
+    /** The changes in a range of slots, limited to the slots that the shard owns. */
     record Changes(Status status, List<Part> parts) implements SlotAnswer {
         private static final List<Status> STATUSES =
                 List.of(Status.NEWS, Status.NOTHING_NEW, Status.UNWATCHED, Status.TOO_OLD);
 
-        /** {@code UNWATCHED} asks for a {@link WatchCommand}; there are parts only with the first two. */
+        /**
+         * The outcome of the query. Only {@code NEWS} and {@code NOTHING_NEW} come with parts. After {@code UNWATCHED},
+         * the caller must register the watch with a {@link WatchCommand}.
+         */
         public enum Status {
             NEWS,
             NOTHING_NEW,
@@ -46,7 +52,7 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
             TOO_OLD
         }
 
-        /** Changes in their order, and the cursor behind them. */
+        /** A sequence of changes, and the cursor position after them. */
         public record Part(List<KeyChange> changes, CursorRange next) implements Writable {
 
             @Override
@@ -74,9 +80,9 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
         }
     }
 
-    /** Keys as of a version of their slot. */
+    /** The state of some keys as of one version of their slot. */
     record Observed(long version, List<Seen> keys) implements SlotAnswer {
-        /** A key, which was neither written nor deleted after the version {@code unchangedSince}. */
+        /** The state of a key. The key has not been written or deleted after the version {@code unchangedSince}. */
         public record Seen(@Nullable StoredValue value, long unchangedSince) implements Writable {
 
             @Override
@@ -108,8 +114,8 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
     /**
      * The state of a ticket.
      *
-     * @param token see {@link Ticket#WAITING}
-     * @param stale whether a lease in the queue is over, which only a command acts on
+     * @param token the fencing token, or a status code such as {@link Ticket#WAITING}
+     * @param stale whether a lock lease in the queue has expired; only a command can remove the expired ticket
      */
     record Turn(long token, boolean stale, String owner) implements SlotAnswer {
 

@@ -7,13 +7,13 @@ import java.util.List;
 /** The queries of maps, watches, locks and transactions. */
 public sealed interface SlotQuery extends Query.OnSlot {
     /**
-     * Reads entries of a map, in the order of slots and then keys, behind {@code afterKey} in {@code slot} and up to
-     * {@code lastSlot}. Answered by {@link SlotAnswer.Entries}.
+     * Reads the entries of a map, ordered by slot and then by key. The read starts after {@code afterKey} in {@code
+     * slot} and ends with {@code lastSlot}. The result is {@link SlotAnswer.Entries}.
      */
     record Entries(int slot, byte[] afterKey, int lastSlot, byte[] prefix, Detail detail) implements SlotQuery {
         private static final List<Detail> DETAILS = List.of(Detail.COUNT, Detail.KEYS, Detail.VALUES);
 
-        /** How much is told of them. */
+        /** Selects whether the result contains only a count, the keys, or the keys and values. */
         public enum Detail {
             COUNT,
             KEYS,
@@ -40,15 +40,15 @@ public sealed interface SlotQuery extends Query.OnSlot {
     }
 
     /**
-     * Reads the changes behind consecutive ranges of a cursor, and waits a moment for some. Answered by
-     * {@link SlotAnswer.Changes}.
+     * Reads the changes that follow the positions of consecutive cursor ranges. If there are no changes, the query
+     * waits briefly for some. The result is {@link SlotAnswer.Changes}.
      *
-     * @param large whether the asker takes as many changes as an answer may have, or only a small part of that
+     * @param large whether the caller accepts a response of the maximum size, rather than only a small one
      */
     record Changes(KeySelector keys, List<CursorRange> ranges, boolean large) implements SlotQuery {
         public Changes {
             if (ranges.isEmpty()) {
-                throw new IllegalArgumentException("no slots");
+                throw new IllegalArgumentException("at least one cursor range is required");
             }
         }
 
@@ -74,8 +74,8 @@ public sealed interface SlotQuery extends Query.OnSlot {
     }
 
     /**
-     * Reads keys of one slot for a transaction; if it {@code yields}, after the writers that wait for them. Answered by
-     * {@link SlotAnswer.Observed}.
+     * Reads keys of one slot for a transaction. If {@code yields} is true, writers that are waiting for these keys go
+     * first. The result is {@link SlotAnswer.Observed}.
      */
     record Observe(int slot, List<byte[]> keys, boolean withValues, boolean yields) implements SlotQuery {
 
@@ -92,8 +92,8 @@ public sealed interface SlotQuery extends Query.OnSlot {
     }
 
     /**
-     * Reads the state of a ticket, or for 0 of the first holder, and waits a moment for its turn. Answered by
-     * {@link SlotAnswer.Turn}.
+     * Reads the state of a ticket, or of the first holder if {@code ticket} is 0. The query waits briefly for the
+     * ticket to be granted. The result is {@link SlotAnswer.Turn}.
      */
     record Turn(int slot, byte[] name, long ticket) implements SlotQuery {
 

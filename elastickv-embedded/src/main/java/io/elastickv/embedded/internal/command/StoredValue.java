@@ -5,10 +5,10 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value as it is stored.
+ * A value with its version and expiry time.
  *
- * @param version the log index of the last change of the value
- * @param expiresAtMillis when it expires, in milliseconds since 1970; 0 for never
+ * @param version the version of the value's last change, which is derived from the log index of that change
+ * @param expiresAtMillis the expiry time in milliseconds since 1970, or 0 if the value never expires
  */
 public record StoredValue(byte[] value, long version, long expiresAtMillis) {
 

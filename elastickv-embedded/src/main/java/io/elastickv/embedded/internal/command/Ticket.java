@@ -7,23 +7,25 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 
 /**
- * A request for permits, for as long as it waits or holds them.
+ * A request for permits of a lock or semaphore. The ticket exists for as long as it waits for or holds the permits.
  *
- * @param id random, and not 0
- * @param capacity how many permits there are
- * @param owner the name of its node
+ * @param id a random nonzero ID
+ * @param capacity the total number of permits
+ * @param owner the name of the requesting node
  */
 public record Ticket(long id, int permits, int capacity, long leaseMillis, String owner) implements Writable {
-    /** In the place of a token: the ticket is in the queue. */
+    /** A status code used instead of a token: the ticket is waiting in the queue. */
     public static final long WAITING = 0;
 
-    /** Likewise: it was not admitted, was given back, or its lease is over. */
+    /**
+     * A status code used instead of a token: the ticket was not admitted, was released, or its lock lease has expired.
+     */
     public static final long ABSENT = -1;
 
-    /** Likewise: the others in the queue have another capacity. */
+    /** A status code used instead of a token: the other tickets in the queue have a different capacity. */
     public static final long OTHER_CAPACITY = -2;
 
-    /** Likewise: there are too many. */
+    /** A status code used instead of a token: the queue has reached its maximum length. */
     public static final long QUEUE_FULL = -3;
 
     @Override

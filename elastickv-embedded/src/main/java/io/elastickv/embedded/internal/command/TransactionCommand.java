@@ -9,8 +9,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     TransactionId id();
 
     /**
-     * Checks the requirements of a batch, locks its keys, and keeps its steps. Answered by
-     * {@link CommandResult.BatchDone} without results.
+     * Checks the requirements of a batch, locks its keys, and stores its steps as an intent. The result is a {@link
+     * CommandResult.BatchDone} without step results.
      */
     record Prepare(TransactionId id, int slot, Command.AtomicBatch batch) implements TransactionCommand {
 
@@ -30,8 +30,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     }
 
     /**
-     * Runs the batch of the primary slot, and if it applies records the commit. Answered as the batch is, or by
-     * {@link CommandResult.Decided} if it is too late.
+     * Runs the batch of the primary slot, and records the commit if the batch is applied. The result is the batch's
+     * result, or {@link CommandResult.Decided} if the transaction has already been aborted or has passed its deadline.
      */
     record Commit(TransactionId id, List<Integer> preparedSlots, Command.AtomicBatch batch)
             implements TransactionCommand {
@@ -59,7 +59,10 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
     }
 
-    /** Asks for the decision, and may abort if there is none. Answered by {@link CommandResult.Decided}. */
+    /**
+     * Looks up the decision on a transaction. If {@code abort} is true, an undecided transaction is aborted. The result
+     * is {@link CommandResult.Decided}.
+     */
     record Resolve(TransactionId id, boolean abort) implements TransactionCommand {
         @Override
         public int slot() {
@@ -78,8 +81,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     }
 
     /**
-     * Runs or drops what was prepared, and unlocks. Answered by {@link CommandResult.Done}, also if that was done
-     * before.
+     * Applies or discards the prepared steps, and unlocks the keys. The result is {@link CommandResult.Done}, even for
+     * a repeated command.
      */
     record Finish(TransactionId id, int slot, boolean commit) implements TransactionCommand {
 
@@ -94,7 +97,7 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
     }
 
-    /** Deletes the record of a commit, once all slots have finished. Answered by {@link CommandResult.Done}. */
+    /** Deletes the commit record after all slots have finished. The result is {@link CommandResult.Done}. */
     record Forget(TransactionId id) implements TransactionCommand {
         @Override
         public int slot() {

@@ -5,18 +5,18 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 
 /**
- * One attempt of a transaction.
+ * Identifies one attempt of a transaction.
  *
- * @param beganMillis when its first attempt began: of two that meet, the younger gives way
- * @param primarySlot where it is decided
- * @param deadlineMillis after which, by that slot's log, it cannot commit; so an abort need not be remembered for
- *     longer
+ * @param beganMillis the start time of the transaction's first attempt; in a conflict, the younger transaction yields
+ * @param primarySlot the slot in which the transaction is committed or aborted
+ * @param deadlineMillis the log time of the primary slot after which the attempt cannot commit; the record of an abort
+ *     is needed only until this time
  */
 public record TransactionId(long beganMillis, long random, int primarySlot, long deadlineMillis)
         implements Writable, Comparable<TransactionId> {
     /**
-     * So many of the lowest bits of {@code random} number the parts of an attempt: its commit, and the locks that it
-     * takes before.
+     * The number of low bits of {@code random} that distinguish the parts of one attempt. The parts are the commit and
+     * the locks that the attempt takes before the commit.
      */
     public static final int PART_BITS = 12;
 

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
- * The shard that owns the slot keeps the changes of these keys, or goes on to (ADR 0030). Answered by
- * {@link CommandResult.Done}.
+ * Creates or renews a watch registration, which makes the shard that owns the slot retain the changes of the selected
+ * keys (ADR 0030). The result is {@link CommandResult.Done}.
  */
 public record WatchCommand(int slot, KeySelector keys) implements Command.OnSlot {
 

@@ -1,10 +1,11 @@
 /**
- * What travels through a shard's log and what comes back: commands, their envelope, results, queries, and their bytes.
+ * The commands in a shard's log, their envelopes and results, the queries, and the binary encodings of all of these.
  *
- * <p>Pure: nothing but the JDK, no I/O, no clock, no threads. Arrays passed to a record belong to it afterwards and are
- * never changed again; arrays returned by a record must not be changed.
+ * <p>This package performs no I/O and uses no clocks, threads or third-party libraries. A record takes ownership of the
+ * arrays passed to it, and the caller must not modify them afterwards. Arrays that a record returns must not be
+ * modified either.
  *
- * <p>Large because the kinds of a sealed type have to be in its package, with the values that they carry.
+ * <p>Large because all subtypes of a sealed type must be in the same package, together with the values that they carry.
  */
 @NullMarked
 package io.elastickv.embedded.internal.command;

@@ -6,8 +6,9 @@ import io.elastickv.embedded.internal.system.SystemState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a shard has and remembers, for as long as it owns the same slots: a change of them makes another one, and an
- * installed state replaces it as a whole. Changed by the apply thread, read by any.
+ * A shard's complete state for as long as the shard owns the same slots. A change of slot ownership creates a new
+ * instance, and installing a checkpoint replaces the instance. Only the apply thread modifies the state; any thread may
+ * read it.
  */
 final class AppliedState {
 
@@ -15,7 +16,10 @@ final class AppliedState {
     final SlotRanges owned;
     final ShardStore store;
     final SessionTable sessions;
-    /** Versions are indexes of the log and so much, as other shards gave versions in slots that were taken in. */
+    /**
+     * The amount that is added to a log index to get a version. The offset keeps versions increasing in slots that came
+     * from another shard.
+     */
     final long versionOffset;
 
     final @Nullable GivenPiece given;
@@ -23,10 +27,17 @@ final class AppliedState {
     final SystemExecutor executor;
     final QueryExecutor queries;
 
-    /** What is being taken in, until the slots that are owned change; on the apply thread. */
+    /**
+     * The parts of a merge chunk that have arrived since the last change of ownership. Used on the apply thread only.
+     */
     ArrivingPiece arriving = ArrivingPiece.NOTHING;
 
-    /** @param before hands its histories of these slots on to this state; with null they are read from the store */
+    /**
+     * Creates a state.
+     *
+     * @param before the previous state, which hands over its watch histories for the owned slots; if null, the
+     *     histories are read from the store
+     */
     AppliedState(
             long epoch,
             SlotRanges owned,
@@ -50,7 +61,7 @@ final class AppliedState {
         this.queries = new QueryExecutor(epoch, owned, store, system, meter);
     }
 
-    /** Holds it as it is now, after the entry at {@code index}; see {@link ShardStateMachine#beginCapture()}. */
+    /** Captures the state as of the entry at {@code index}. See {@link ShardStateMachine#beginCapture()}. */
     StateCapture beginCapture(long index, CaptureBound bound) {
         return new StateCapture(
                 index,
@@ -69,7 +80,7 @@ final class AppliedState {
         return store.isCapturing() || (given != null && given.store().isCapturing());
     }
 
-    /** Lets a capture fail that may be going on. */
+    /** Fails the capture in progress, if there is one. */
     void endCapture(String why) {
         store.endCapture(why);
         if (given != null) {
@@ -83,7 +94,7 @@ final class AppliedState {
         return store.moveEntries(entries) || more;
     }
 
-    /** Frees the stores, once their readers have left; blocks for that. */
+    /** Frees the stores. Blocks until their readers have finished. */
     void close() {
         store.close();
         if (given != null) {

@@ -8,10 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has come so far of slots that have too much for one entry of the log: kept as it came until the last part is
- * there, so that nobody sees a half of it. Immutable.
+ * The parts received so far of a merge chunk that is too large for one log entry. The parts are buffered until the last
+ * part arrives, so that readers never see a partial chunk. Immutable.
  *
- * @param parts from the first one on, all of one attempt
+ * @param parts consecutive parts of a single attempt, starting with the first part
  */
 record ArrivingPiece(List<AbsorbPart> parts) {
 
@@ -22,8 +22,8 @@ record ArrivingPiece(List<AbsorbPart> parts) {
     }
 
     /**
-     * With another part; as it is if it has that already. The first part of another attempt takes the place of what is
-     * left of the one before. Null if it is not the next one.
+     * Returns an instance that also contains {@code part}, or this instance if the part is a duplicate. The first part
+     * of a new attempt replaces the parts of the previous attempt. Returns null if the part is out of sequence.
      */
     @Nullable
     ArrivingPiece with(AbsorbPart part) {
@@ -39,7 +39,7 @@ record ArrivingPiece(List<AbsorbPart> parts) {
         return new ArrivingPiece(more);
     }
 
-    /** All parts as one; there is one at least. */
+    /** Combines all parts into one command. There must be at least one part. */
     AbsorbSlots whole() {
         AbsorbSlots first = parts.get(0).slots();
         List<Piece.Entry> entries = new ArrayList<>();

@@ -31,8 +31,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies commands to the store. An entry whose expiry time has come is treated as absent and removed when met. The
- * result must not depend on whether such an entry is still there: only on the log.
+ * Applies data commands to the store. An expired entry is treated as absent, and a command that finds one may remove
+ * it. A command's result must depend only on the log, never on whether an expired entry has been removed yet.
  */
 final class CommandExecutor {
 
@@ -58,10 +58,10 @@ final class CommandExecutor {
     }
 
     /**
-     * Executes.
+     * Executes a command.
      *
-     * @param version of what it writes
-     * @param now the log's time
+     * @param version the version to assign to the values that the command writes
+     * @param now the log time
      */
     CommandResult execute(long version, long now, Command command) {
         long index = version;
@@ -116,7 +116,7 @@ final class CommandExecutor {
             system.clear();
             return new CommandResult.Cleared(owned.startOfRun(clear.slot()), owned.endOfRun(clear.slot()));
         }
-        throw new IllegalStateException("no command of a state: " + command.getClass());
+        throw new IllegalStateException("not a data command: " + command.getClass());
     }
 
     private interface SlotAction {
@@ -132,7 +132,9 @@ final class CommandExecutor {
         return bracket(slot, action);
     }
 
-    /** No keys are no slot: the action runs on any. */
+    /**
+     * Runs the action on the slot that all keys share. If there are no keys, the action runs on the first owned slot.
+     */
     private CommandResult onSlotOfAll(List<byte[]> keys, SlotAction action) {
         if (owned.isEmpty()) {
             return wrongShard;
@@ -151,7 +153,10 @@ final class CommandExecutor {
         return bracket(slot, action);
     }
 
-    /** If the action throws, the bracket stays open on purpose: readers must not see the half of it. */
+    /**
+     * Runs the action between {@code beginWrite} and {@code endWrite}. If the action throws, {@code endWrite} is
+     * deliberately skipped so that readers never see a partial write.
+     */
     private CommandResult bracket(int slot, SlotAction action) {
         store.beginWrite(slot);
         CommandResult result = action.run(slot);
@@ -168,10 +173,10 @@ final class CommandExecutor {
         StoredValue previous = null;
         EntryInfo present;
         if (put.returnPrevious() || put.condition() instanceof Precondition.ValueIs) {
-            previous = alive(store.peek(slot, put.key()), now);
+            previous = unlessExpired(store.peek(slot, put.key()), now);
             present = infoOf(previous);
         } else {
-            present = alive(store.peekInfo(slot, put.key()), now);
+            present = unlessExpired(store.peekInfo(slot, put.key()), now);
         }
         StoredValue returned = put.returnPrevious() ? previous : null;
         if (!holds(put.condition(), present, previous)) {
@@ -197,10 +202,10 @@ final class CommandExecutor {
         StoredValue previous = null;
         EntryInfo present;
         if (delete.returnPrevious() || delete.condition() instanceof Precondition.ValueIs) {
-            previous = alive(store.peek(slot, delete.key()), now);
+            previous = unlessExpired(store.peek(slot, delete.key()), now);
             present = infoOf(previous);
         } else {
-            present = alive(store.peekInfo(slot, delete.key()), now);
+            present = unlessExpired(store.peekInfo(slot, delete.key()), now);
         }
         StoredValue returned = delete.returnPrevious() ? previous : null;
         if (present == null) {
@@ -219,7 +224,7 @@ final class CommandExecutor {
     }
 
     private CommandResult increment(long index, long now, int slot, byte[] key, long delta, ExpiryChange expiryOfNew) {
-        StoredValue present = alive(store.peek(slot, key), now);
+        StoredValue present = unlessExpired(store.peek(slot, key), now);
         long value;
         try {
             value = present == null ? 0 : DecimalIntegers.parse(present.value());
@@ -241,7 +246,7 @@ final class CommandExecutor {
     }
 
     private boolean expire(long now, int slot, Expire expire) {
-        EntryInfo present = alive(store.peekInfo(slot, expire.key()), now);
+        EntryInfo present = unlessExpired(store.peekInfo(slot, expire.key()), now);
         if (present == null) {
             return false;
         }
@@ -276,17 +281,17 @@ final class CommandExecutor {
                 results.add(delete(now, slot, delete));
             } else if (step instanceof Expire expire) {
                 boolean applied = expire(now, slot, expire);
-                EntryInfo present = alive(store.peekInfo(slot, expire.key()), now);
+                EntryInfo present = unlessExpired(store.peekInfo(slot, expire.key()), now);
                 results.add(new Written(applied, present == null ? 0 : present.version(), null));
             } else if (step instanceof IncrementOrCreate increment) {
                 boolean applied = increment(index, now, slot, increment) instanceof CommandResult.Incremented;
-                EntryInfo present = alive(store.peekInfo(slot, step.key()), now);
+                EntryInfo present = unlessExpired(store.peekInfo(slot, step.key()), now);
                 results.add(new Written(
                         applied,
                         present == null ? 0 : present.version(),
-                        applied ? alive(store.peek(slot, step.key()), now) : null));
+                        applied ? unlessExpired(store.peek(slot, step.key()), now) : null));
             } else {
-                StoredValue value = alive(store.peek(slot, step.key()), now);
+                StoredValue value = unlessExpired(store.peek(slot, step.key()), now);
                 results.add(new Written(value != null, value == null ? 0 : value.version(), value));
             }
         }
@@ -298,22 +303,25 @@ final class CommandExecutor {
             return system.leases.isHeld(requirement.key(), held.token());
         }
         if (requirement.condition() instanceof Precondition.ValueIs) {
-            StoredValue value = alive(store.peek(slot, requirement.key()), now);
+            StoredValue value = unlessExpired(store.peek(slot, requirement.key()), now);
             return holds(requirement.condition(), infoOf(value), value);
         }
-        return holds(requirement.condition(), alive(store.peekInfo(slot, requirement.key()), now), null);
+        return holds(requirement.condition(), unlessExpired(store.peekInfo(slot, requirement.key()), now), null);
     }
 
-    /** At most how much the steps return, before any of them is done: every replica would have to hold it in memory. */
+    /**
+     * Returns an upper bound for the size of the steps' results. The bound is computed before any step runs, because
+     * every replica would have to hold the results in memory.
+     */
     private long returnedBytes(long now, int slot, List<Command.Step> steps) {
         if (steps.stream().filter(CommandExecutor::returns).count() < 2) {
-            return 0; // one value is never too much
+            return 0; // A single value always fits into a response.
         }
         long bytes = 0;
         Map<Bytes, Integer> lengths = new HashMap<>();
         for (Command.Step step : steps) {
             int length = lengths.computeIfAbsent(UnsafeBytes.wrap(step.key()), key -> {
-                EntryInfo present = alive(store.peekInfo(slot, step.key()), now);
+                EntryInfo present = unlessExpired(store.peekInfo(slot, step.key()), now);
                 return present == null ? 0 : present.valueLength();
             });
             if (step instanceof IncrementOrCreate) {
@@ -368,7 +376,7 @@ final class CommandExecutor {
         };
     }
 
-    /** {@code value} is needed for {@link Precondition.ValueIs} only. */
+    /** Evaluates a precondition. {@code value} is needed only for {@link Precondition.ValueIs}. */
     private static boolean holds(Precondition condition, @Nullable EntryInfo present, @Nullable StoredValue value) {
         if (condition instanceof Precondition.Always) {
             return true;
@@ -392,11 +400,11 @@ final class CommandExecutor {
                 && Arrays.equals(value.value(), is.value());
     }
 
-    private static @Nullable StoredValue alive(@Nullable StoredValue value, long now) {
+    private static @Nullable StoredValue unlessExpired(@Nullable StoredValue value, long now) {
         return value == null || Timed.isExpired(value.expiresAtMillis(), now) ? null : value;
     }
 
-    private static @Nullable EntryInfo alive(@Nullable EntryInfo entry, long now) {
+    private static @Nullable EntryInfo unlessExpired(@Nullable EntryInfo entry, long now) {
         return entry == null || Timed.isExpired(entry.expiresAtMillis(), now) ? null : entry;
     }
 

@@ -3,17 +3,17 @@ package io.elastickv.embedded.internal.shard;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 /**
- * The decimal text of 64-bit integers, strictly as Redis accepts it: no plus sign, no leading zeros, no spaces, no
- * "-0".
+ * Parses and formats 64-bit integers as decimal text. Parsing is as strict as in Redis: it rejects a plus sign, leading
+ * zeros, spaces and "-0".
  */
 final class DecimalIntegers {
 
     static final int MAX_LENGTH = 20;
 
-    /** Not a text of an integer. */
+    /** Thrown if a text is not a valid integer. */
     static final class NotAnIntegerException extends Exception {
         private NotAnIntegerException() {
-            super("not a decimal integer of 64 bits", null, false, false);
+            super("not a decimal 64-bit integer", null, false, false);
         }
     }
 
@@ -31,7 +31,7 @@ final class DecimalIntegers {
         if (at == text.length || text[at] < '1' || text[at] > '9') {
             throw new NotAnIntegerException();
         }
-        // Negative, because there is one more of those.
+        // Accumulate a negative number, because Long.MIN_VALUE has no positive counterpart.
         long value = 0;
         for (; at < text.length; at++) {
             int digit = text[at] - '0';

@@ -8,10 +8,11 @@ import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.util.List;
 
 /**
- * Slots that a shard gave away, with what they have: nobody changes that any more.
+ * The slots that a shard has handed to another shard in a merge, together with their entries. The entries are
+ * read-only.
  *
- * @param slots which, whom to, and since when
- * @param store of these slots alone
+ * @param slots the slots, the receiving shard and the epoch of the handover
+ * @param store a store that contains only these slots
  */
 record GivenPiece(GivenSlots slots, ShardStore store) {
 
@@ -23,14 +24,17 @@ record GivenPiece(GivenSlots slots, ShardStore store) {
         return new GivenSlots(epoch, new SlotSpan(first, last), to, versionFloor);
     }
 
-    /** What is there, for the shard that takes it in, at a time of the log. Any thread; passes over the buckets. */
+    /**
+     * Reads the entries as a merge chunk for the receiving shard, stamped with the given log time. Scans the buckets.
+     * May be called from any thread.
+     */
     Piece read(long logTimeMillis, List<Piece.Session> sessions) {
         SlotSpan span = slots.slots();
         List<Piece.Entry> entries = PieceReader.read(store, span.first(), span.last());
         return new Piece(logTimeMillis, slots.versionFloor(), entries, sessions);
     }
 
-    /** Frees it, once its readers have left; blocks for that. */
+    /** Frees the store. Blocks until its readers have finished. */
     void close() {
         store.close();
     }

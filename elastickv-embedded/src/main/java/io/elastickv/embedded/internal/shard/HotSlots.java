@@ -5,19 +5,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slots of a shard that are hot, each with the keys that stand out in it. Immutable but for what the sketches
- * count.
+ * The hot slots of a shard, each with a sketch of its most frequently used keys. Immutable except for the counts in the
+ * sketches.
  */
 final class HotSlots {
 
-    /** More are not worth looking into: what stands out stands out in one or two. */
-    private static final int MOST = 8;
-    /** A slot is hot from so many operations per second on; what has fewer does not overload anybody. */
+    /** The maximum number of hot slots to track. A hot spot is usually confined to one or two slots. */
+    private static final int MAX_SLOTS = 8;
+    /** The minimum operation rate of a hot slot. A lower rate cannot overload a node. */
     private static final double MIN_OPS_PER_SECOND = 100;
-    /** And with this part of its shard's operations. */
+    /** The minimum share of the shard's operations that a hot slot must also receive. */
     private static final double MIN_SHARE = 0.1;
-    /** A hot slot remains so down to this part of both. */
-    private static final double STAYS = 0.5;
+    /** A hot slot stays hot until its rate falls below this fraction of either threshold. */
+    private static final double HYSTERESIS = 0.5;
 
     private final int[] slots;
     private final SpaceSaving[] sketches;
@@ -27,7 +27,7 @@ final class HotSlots {
         this.sketches = sketches;
     }
 
-    /** Counts a key of {@code slot}, if that is hot. Any thread. */
+    /** Counts an access to {@code key} if {@code slot} is hot. May be called from any thread. */
     void offer(int slot, byte[] key) {
         for (int i = 0; i < slots.length; i++) {
             if (slots[i] == slot) {
@@ -37,12 +37,12 @@ final class HotSlots {
         }
     }
 
-    /** Whether keys of {@code slot} are counted. */
+    /** Returns whether the keys of {@code slot} are being counted. */
     boolean watches(int slot) {
         return of(slot) != null;
     }
 
-    /** The sketch of a slot, null if it is not hot. */
+    /** Returns the sketch of a slot, or null if the slot is not hot. */
     private @Nullable SpaceSaving of(int slot) {
         for (int i = 0; i < slots.length; i++) {
             if (slots[i] == slot) {
@@ -53,24 +53,24 @@ final class HotSlots {
     }
 
     /**
-     * The slots that are hot now; those that were keep their sketches.
+     * Selects the slots that are currently hot. Slots that were already hot keep their sketches.
      *
-     * @param before those that were, null if none
-     * @param first the slot of the first rate
-     * @param opsPerSecond of each slot
-     * @param total their sum
-     * @param fade what is left of what the sketches have counted
-     * @return null if none is
+     * @param before the previous hot slots, or null if there were none
+     * @param first the slot that {@code opsPerSecond[0]} refers to
+     * @param opsPerSecond the operation rate of each slot
+     * @param total the sum of all rates
+     * @param fade the factor by which the counts of retained sketches are multiplied
+     * @return the hot slots, or null if no slot is hot
      */
     static @Nullable HotSlots choose(
             @Nullable HotSlots before, int first, double[] opsPerSecond, double total, double fade) {
         double enough = Math.max(MIN_OPS_PER_SECOND, MIN_SHARE * total);
-        if (total < MIN_OPS_PER_SECOND * STAYS) {
+        if (total < MIN_OPS_PER_SECOND * HYSTERESIS) {
             return null;
         }
         List<Integer> chosen = new ArrayList<>();
         for (int i = 0; i < opsPerSecond.length; i++) {
-            if (opsPerSecond[i] >= enough * STAYS) {
+            if (opsPerSecond[i] >= enough * HYSTERESIS) {
                 boolean wasHot = before != null && before.of(first + i) != null;
                 if (wasHot || opsPerSecond[i] >= enough) {
                     chosen.add(first + i);
@@ -81,7 +81,7 @@ final class HotSlots {
             return null;
         }
         chosen.sort((a, b) -> Double.compare(opsPerSecond[b - first], opsPerSecond[a - first]));
-        int count = Math.min(MOST, chosen.size());
+        int count = Math.min(MAX_SLOTS, chosen.size());
         int[] slots = new int[count];
         SpaceSaving[] sketches = new SpaceSaving[count];
         for (int i = 0; i < count; i++) {
@@ -96,7 +96,10 @@ final class HotSlots {
         return new HotSlots(slots, sketches);
     }
 
-    /** Those from {@code first} to {@code last}; null if there are none. The sketches are the same. */
+    /**
+     * Returns the hot slots from {@code first} to {@code last}, or null if there are none. The result shares its
+     * sketches with this instance.
+     */
     @Nullable
     HotSlots within(int first, int last) {
         int count = 0;
@@ -118,7 +121,7 @@ final class HotSlots {
         return new HotSlots(some, theirs);
     }
 
-    /** The keys that stand out, slot by slot. */
+    /** Returns the most frequently used keys, grouped by slot. */
     List<MeterReading.Key> keys() {
         List<MeterReading.Key> keys = new ArrayList<>();
         for (int i = 0; i < slots.length; i++) {

@@ -6,46 +6,49 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures a replica's load: exact counts of reads and writes by slot, bytes, and apply time. Each second {@link #roll}
- * makes exponentially weighted means of them. Keys are only counted in slots that are hot.
+ * Measures a replica's load: exact read and write counts per slot, bytes transferred, and the time spent applying
+ * commands. Once per second, {@link #roll} folds the counts into exponentially weighted moving averages. Individual
+ * keys are counted only in hot slots.
  *
- * <p>Counting costs a few nanoseconds and waits for nobody, see {@link SlotCounters}. A reading is made from the counts
- * by whoever asks for it, and does not disturb those who count.
+ * <p>Counting takes a few nanoseconds and never blocks; see {@link SlotCounters}. The thread that requests a reading
+ * computes it from the counts without disturbing the counting threads.
  *
- * <p>Only one in seven commands is timed, since reading the clock twice costs more than all the rest; seven is coprime
- * to the periods that workloads have.
+ * <p>Only one in seven commands is timed, because reading the clock twice costs more than all other measuring. Seven is
+ * coprime to the periods of typical workloads.
  */
 public final class LoadMeter {
 
     private static final double FAST_SECONDS = 3;
     private static final double STEADY_SECONDS = 30;
-    /** A window is about a second; one that would be much shorter is left to grow. */
-    private static final long LEAST_WINDOW_NANOS = 500_000_000L;
-    /** A mean below this is none: it would be carried along for ever. */
-    private static final double NOTHING = 1e-3;
+    /** A measurement window normally lasts about one second. A window shorter than this minimum is left open. */
+    private static final long MIN_WINDOW_NANOS = 500_000_000L;
+    /** Averages below this value are rounded to zero, which they would otherwise never reach. */
+    private static final double NEGLIGIBLE = 1e-3;
 
     private static final int TIMED_ONE_IN = 7;
     /**
-     * What a command takes at most, and for each of its bytes, some times what is measured. One that took longer was
-     * interrupted: on a busy machine that happens for milliseconds, beside which all that was applied would not count,
-     * and shards would be moved because of it.
+     * The cap on the measured time of one command is this base plus {@link #MAX_NANOS_PER_BYTE} for each byte, which is
+     * several times the typical cost. A longer measurement means that the thread was preempted. On a busy machine,
+     * preemption lasts for milliseconds, which would dwarf the real cost and cause shards to be moved needlessly.
      */
-    private static final long MOST_NANOS = 10_000;
+    private static final long MAX_NANOS = 10_000;
 
-    private static final long MOST_NANOS_PER_BYTE = 50;
+    private static final long MAX_NANOS_PER_BYTE = 50;
 
     private final LongSupplier nanoClock;
     private volatile SlotCounters counters;
     private volatile @Nullable HotSlots hot;
-    /** Followers apply the same writes; only the leader counts their keys. */
+    /**
+     * Whether this replica is the leader. Followers apply the same writes, so only the leader counts the written keys.
+     */
     private volatile boolean leading;
 
-    // Of the thread that applies:
+    // Written by the apply thread only.
     private @Nullable Thread owner;
     private int untilTimed = TIMED_ONE_IN;
     private final AtomicLong applyNanos = new AtomicLong();
 
-    // Guarded by this:
+    // Guarded by this.
     private boolean begun;
     private long rolledNanos;
     private long[] lastReads;
@@ -60,12 +63,12 @@ public final class LoadMeter {
     private double applying;
     private MeterReading reading = MeterReading.NONE;
 
-    /** A meter of these slots. */
+    /** Creates a meter for the given range of slots. */
     LoadMeter(int firstSlot, int lastSlot) {
         this(firstSlot, lastSlot, System::nanoTime);
     }
 
-    /** A meter that times commands by another clock. */
+    /** Creates a meter that times commands with the given clock. */
     LoadMeter(int firstSlot, int lastSlot, LongSupplier nanoClock) {
         int size = lastSlot - firstSlot + 1;
         this.nanoClock = nanoClock;
@@ -78,7 +81,7 @@ public final class LoadMeter {
 
     // ---- counting
 
-    /** A key was read. Any thread. */
+    /** Records a read of a key. May be called from any thread. */
     void read(int slot, byte[] key, int bytes) {
         count(slot, 1, bytes);
         HotSlots watched = hot;
@@ -87,7 +90,7 @@ public final class LoadMeter {
         }
     }
 
-    /** Keys were read of a slot at which a scan was, or so. Any thread. */
+    /** Records a scan at {@code slot} as one read. May be called from any thread. */
     void scanned(int slot, long bytes) {
         count(slot, 1, bytes);
     }
@@ -100,7 +103,7 @@ public final class LoadMeter {
         }
     }
 
-    /** A key was written, or would have been if its condition held. On the thread that applies. */
+    /** Records a write of a key, even if the write's condition was not met. Called on the apply thread. */
     void wrote(int slot, byte[] key) {
         counters.ownWrite(slot, 1);
         HotSlots watched = hot;
@@ -109,7 +112,7 @@ public final class LoadMeter {
         }
     }
 
-    /** As {@link #wrote(int, byte[])}, of several. */
+    /** Like {@link #wrote(int, byte[])}, but for several keys. */
     void wrote(int slot, List<byte[]> keys) {
         counters.ownWrite(slot, keys.size());
         HotSlots watched = hot;
@@ -119,9 +122,9 @@ public final class LoadMeter {
     }
 
     /**
-     * A command is about to be applied. On the thread that applies.
+     * Marks the start of applying a command. Called on the apply thread.
      *
-     * @return to be handed to {@link #applied}
+     * @return the value to pass to {@link #applied}
      */
     long beginApply() {
         if (--untilTimed > 0) {
@@ -129,15 +132,15 @@ public final class LoadMeter {
         }
         untilTimed = TIMED_ONE_IN;
         owner = Thread.currentThread();
-        return nanoClock.getAsLong() | 1; // not 0
+        return nanoClock.getAsLong() | 1; // Never 0, which means that the command is not timed.
     }
 
-    /** It was. */
+    /** Records that a command of the given size was applied. {@code begin} is the result of {@link #beginApply}. */
     void applied(long begin, int bytes) {
         counters.ownWriteBytes(bytes);
         if (begin != 0) {
             long nanos = Math.max(0, nanoClock.getAsLong() - begin);
-            long cost = Math.min(nanos, MOST_NANOS + bytes * MOST_NANOS_PER_BYTE);
+            long cost = Math.min(nanos, MAX_NANOS + bytes * MAX_NANOS_PER_BYTE);
             applyNanos.setOpaque(applyNanos.getPlain() + cost * TIMED_ONE_IN);
         }
     }
@@ -145,15 +148,16 @@ public final class LoadMeter {
     // ---- reading
 
     /**
-     * Ends a window, if it is long enough, and reads the meter. The first window only says from where on to count: what
-     * was applied before it came from the log or from a checkpoint. Any thread; takes microseconds.
+     * Closes the current measurement window if it is long enough, and returns the latest reading. The first call only
+     * sets the baseline, because earlier counts come from replaying the log or loading a checkpoint. May be called from
+     * any thread, and takes microseconds.
      *
      * @param nowNanos the monotonic time
-     * @param leads whether this replica leads, so that the writes are its business
+     * @param leads whether this replica is the leader, in which case writes count toward hot slots and keys
      */
     public synchronized MeterReading roll(long nowNanos, boolean leads) {
         leading = leads;
-        if (begun && nowNanos - rolledNanos < LEAST_WINDOW_NANOS) {
+        if (begun && nowNanos - rolledNanos < MIN_WINDOW_NANOS) {
             return reading;
         }
         SlotCounters present = counters;
@@ -204,8 +208,8 @@ public final class LoadMeter {
             most = inWindow[i] > inWindow[most] ? i : most;
         }
         int slot = present.first + most;
-        // Such a slot is isolated, unless one key carries it: nothing is said of slots before that one's keys were
-        // counted.
+        // The planner isolates a slot that carries more than half of the load, unless a single key causes that load.
+        // The per-slot rates are therefore withheld until the keys of that slot have been counted.
         boolean keysUnknown = inWindow[most] > total / 2
                 && next != null
                 && next.watches(slot)
@@ -216,7 +220,7 @@ public final class LoadMeter {
 
     private static double toward(double mean, double value, double weight) {
         double next = mean + (value - mean) * weight;
-        return next < NOTHING ? 0 : next;
+        return next < NEGLIGIBLE ? 0 : next;
     }
 
     private MeterReading read(int first, List<MeterReading.Key> keys) {
@@ -256,17 +260,17 @@ public final class LoadMeter {
     // ---- splits and merges
 
     /**
-     * The slots from {@code firstSlot} on become another shard: takes them out of this meter, with what is known of
-     * them. On the thread that applies.
+     * Moves the slots from {@code firstSlot} on, with their measurements, to a new meter for the child shard of a
+     * split. Called on the apply thread.
      *
-     * @return the meter of the other shard; it goes on as if it had always been there
+     * @return the child's meter, which continues as if it had always measured these slots
      */
     public synchronized LoadMeter split(int firstSlot) {
         SlotCounters present = counters;
         int end = present.first + present.size;
         if (firstSlot <= present.first || firstSlot >= end) {
             throw new IllegalArgumentException(
-                    "slot " + firstSlot + " does not divide " + present.first + "-" + (end - 1));
+                    "cannot split before slot " + firstSlot + ": the meter covers slots " + present.first + "-" + (end - 1));
         }
         LoadMeter right = new LoadMeter(firstSlot, end - 1, nanoClock);
         double before = sum(reads, 0) + sum(writes, 0);
@@ -280,8 +284,8 @@ public final class LoadMeter {
     }
 
     /**
-     * The meter's slots are these from now on; what it knows of those among them that were its slots before remains. On
-     * the thread that applies.
+     * Changes the range of slots that this meter covers. Slots that stay in the range keep their measurements. Called
+     * on the apply thread.
      */
     public synchronized void cover(int firstSlot, int lastSlot) {
         SlotCounters present = counters;
@@ -305,9 +309,9 @@ public final class LoadMeter {
     }
 
     /**
-     * Slots came from another shard that has, or had, a replica on this node: takes over what its meter knows of them,
-     * so that they do not look idle at first. Those of them that this meter does not cover are left out. Any thread;
-     * not at the same time in both directions.
+     * Copies the rates of slots that came from another shard, so that the slots do not look idle at first. {@code from}
+     * is the meter of that shard's current or former replica on this node. Slots that this meter does not cover are
+     * ignored. May be called from any thread, but two meters must not adopt from each other at the same time.
      */
     public void adopt(LoadMeter from, int firstSlot, int lastSlot) {
         MeterReading theirs = from.lastReading();
@@ -324,12 +328,12 @@ public final class LoadMeter {
         }
     }
 
-    /** The reading of the last window. */
+    /** Returns the reading of the last completed window. */
     public synchronized MeterReading lastReading() {
         return reading;
     }
 
-    /** Takes over what the other one, whose lock is held, knows of this one's slots. */
+    /** Copies the measurements of this meter's slots from {@code other}. The caller holds the lock of {@code other}. */
     private synchronized void copyFrom(LoadMeter other) {
         SlotCounters theirs = other.counters;
         int first = counters.first;
@@ -347,7 +351,10 @@ public final class LoadMeter {
         hot = watched == null ? null : watched.within(first, first + size - 1);
     }
 
-    /** What is not known by slot is divided like the operations. */
+    /**
+     * Takes the given fraction of the averages that are not tracked per slot. The fraction is this meter's share of the
+     * operations.
+     */
     private synchronized void shareOf(LoadMeter other, double part) {
         steadyReads = other.steadyReads;
         steadyWrites = other.steadyWrites;
@@ -375,7 +382,10 @@ public final class LoadMeter {
         return sum;
     }
 
-    /** Moves values up by so many places, for other slots; the bytes remain at the end. */
+    /**
+     * Shifts the per-slot counts up by {@code by} positions into an array for {@code size} slots. The byte count stays
+     * in the last element.
+     */
     private static long[] shifted(long[] sums, int by, int size) {
         long[] moved = new long[size + 1];
         moved[size] = sums[sums.length - 1];
@@ -387,7 +397,7 @@ public final class LoadMeter {
         return moved;
     }
 
-    /** The bytes of the window that is going on remain with the shard that was split. */
+    /** Clears the byte count, because the bytes of the current window are attributed to the parent shard. */
     private static long[] withoutBytes(long[] sums) {
         sums[sums.length - 1] = 0;
         return sums;

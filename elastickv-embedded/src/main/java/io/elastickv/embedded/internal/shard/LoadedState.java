@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import org.jspecify.annotations.Nullable;
 
-/** A state read from a checkpoint, to be installed. Not thread-safe. */
+/** A shard's state that was read from a checkpoint and is ready to be installed. Not thread-safe. */
 public final class LoadedState implements AutoCloseable {
 
     private final CheckpointManifest manifest;
@@ -26,20 +26,20 @@ public final class LoadedState implements AutoCloseable {
         this.remembered = remembered;
     }
 
-    /** Where it comes from. */
+    /** Returns the manifest of the checkpoint that the state was read from. */
     public CheckpointManifest manifest() {
         return manifest;
     }
 
-    /** The entries of the log up to here are in it. */
+    /** Returns the index of the last log entry that the state includes. */
     public long index() {
         return manifest.index();
     }
 
-    /** The state, which {@code meter} measures; it is the caller's from now on. */
+    /** Transfers ownership of the state to the caller. The state reports its load to {@code meter}. */
     AppliedState take(LoadMeter meter) {
         if (taken) {
-            throw new IllegalStateException("the state of entry " + index() + " is installed or freed already");
+            throw new IllegalStateException("the state at index " + index() + " was already installed or freed");
         }
         taken = true;
         SlotRanges owned = ownedIn(manifest);
@@ -60,7 +60,7 @@ public final class LoadedState implements AutoCloseable {
         return state;
     }
 
-    /** The slots that the shard serves in the state of {@code manifest}. */
+    /** Returns the slots that the shard owns according to {@code manifest}. */
     static SlotRanges ownedIn(CheckpointManifest manifest) {
         return manifest.slots().isEmpty()
                 ? SlotRanges.NONE
@@ -69,7 +69,7 @@ public final class LoadedState implements AutoCloseable {
                         .toList());
     }
 
-    /** Frees it, unless it was installed. Idempotent. */
+    /** Frees the state unless it was installed. Idempotent. */
     @Override
     public void close() {
         if (!taken) {

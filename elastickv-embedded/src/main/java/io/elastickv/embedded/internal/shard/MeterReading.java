@@ -3,21 +3,21 @@ package io.elastickv.embedded.internal.shard;
 import java.util.List;
 
 /**
- * What a {@link LoadMeter} says: means over about three seconds, unless something else is said. The arrays are
- * whoever's it was made for.
+ * A reading of a {@link LoadMeter}. Rates are averages over about three seconds unless stated otherwise. The arrays
+ * belong to the receiver of the reading.
  *
- * @param readsPerSecond reads that this replica served
- * @param writesPerSecond writes that were applied
- * @param steadyReadsPerSecond reads, over about half a minute
- * @param steadyWritesPerSecond writes, over about half a minute
- * @param readBytesPerSecond bytes of keys and values that were read
- * @param writeBytesPerSecond bytes of commands that were applied
- * @param applyNanosPerSecond how long applying took, in nanoseconds per second
- * @param slots the slots with any load, ascending; none for the one window in which a slot has come to carry more than
- *     half of the load and its keys have yet to be counted
- * @param slotReads reads per second of each of them
- * @param slotWrites writes per second of each of them
- * @param hotKeys the keys that stand out in hot slots
+ * @param readsPerSecond the rate of reads that this replica served
+ * @param writesPerSecond the rate of applied writes
+ * @param steadyReadsPerSecond the read rate, averaged over about 30 seconds
+ * @param steadyWritesPerSecond the write rate, averaged over about 30 seconds
+ * @param readBytesPerSecond the bytes of keys and values read per second
+ * @param writeBytesPerSecond the bytes of commands applied per second
+ * @param applyNanosPerSecond the time spent applying commands, in nanoseconds per second
+ * @param slots the slots that have any load, in ascending order. The array is empty for one window when a slot has
+ *     started to carry more than half of the load and its keys have not been counted yet.
+ * @param slotReads the reads per second of each element of {@code slots}
+ * @param slotWrites the writes per second of each element of {@code slots}
+ * @param hotKeys the most frequently used keys of the hot slots
  */
 public record MeterReading(
         double readsPerSecond,
@@ -32,11 +32,11 @@ public record MeterReading(
         double[] slotWrites,
         List<Key> hotKeys) {
 
-    /** Of nothing. */
+    /** A reading without any load. */
     public static final MeterReading NONE =
             new MeterReading(0, 0, 0, 0, 0, 0, 0, new int[0], new double[0], new double[0], List.of());
 
-    /** The same without what is known by slot. */
+    /** Returns a copy without the per-slot rates. */
     MeterReading withoutSlots() {
         return new MeterReading(
                 readsPerSecond,
@@ -53,11 +53,11 @@ public record MeterReading(
     }
 
     /**
-     * A key that stands out.
+     * A frequently used key.
      *
-     * @param slot its slot
-     * @param key the key; must not be changed
-     * @param shareOfSlot which part of the slot's operations counted here it has at least
+     * @param slot the key's slot
+     * @param key the key; must not be modified
+     * @param shareOfSlot a lower bound for the key's share of the slot's operations that this replica counted
      */
     public record Key(int slot, byte[] key, double shareOfSlot) {}
 }

@@ -16,8 +16,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the commands that change slot ownership (split, give and absorb) or where versions go on. Each gives the
- * machine another state. For the apply thread, if nothing else is said.
+ * Applies the commands that change slot ownership (split, give and absorb) or that raise the shard's versions. Each of
+ * these commands replaces the state machine's {@link AppliedState}. Methods must be called on the apply thread unless
+ * stated otherwise.
  */
 final class OwnershipExecutor {
 
@@ -26,7 +27,7 @@ final class OwnershipExecutor {
     private final ShardStateMachine machine;
     private final LoadMeter meter;
     private SplitHost host;
-    /** Shards split off whose state still depends on the log. */
+    /** The child shards whose state can so far be recovered only from this shard's log. */
     private final Set<Integer> unsafeChildren = ConcurrentHashMap.newKeySet();
 
     OwnershipExecutor(ShardStateMachine machine, LoadMeter meter, SplitHost host) {
@@ -35,31 +36,31 @@ final class OwnershipExecutor {
         this.host = host;
     }
 
-    /** Who takes what splits take away. */
+    /** Returns the host that receives the child shards of splits. */
     SplitHost host() {
         return host;
     }
 
-    /** Before the first entry is applied. */
-    void onSplit(SplitHost taker) {
-        host = taker;
+    /** Sets the host that receives child shards. Must be called before the first entry is applied. */
+    void onSplit(SplitHost newHost) {
+        host = newHost;
     }
 
-    /** See {@link ShardStateMachine#unsafeChildren}. Any thread. */
+    /** See {@link ShardStateMachine#unsafeChildren}. May be called from any thread. */
     Set<Integer> unsafeChildren() {
         return Set.copyOf(unsafeChildren);
     }
 
-    /** See {@link ShardStateMachine#childIsSafe}. Any thread. */
+    /** See {@link ShardStateMachine#childIsSafe}. May be called from any thread. */
     void childIsSafe(int shard) {
         unsafeChildren.remove(shard);
     }
 
     /**
-     * Executes the command at {@code index}.
+     * Executes the command at {@code index} if this class handles commands of its type.
      *
-     * @param now the log's time
-     * @return null if it is none of these: then nothing was done
+     * @param now the log time
+     * @return the result, or null if the command has another type and was not executed
      */
     @Nullable
     CommandResult execute(AppliedState present, long index, long now, Command command) {
@@ -103,7 +104,8 @@ final class OwnershipExecutor {
         }
         present.system.feeds.divideBefore(slot);
         long offset = present.versionOffset;
-        // First of all: a reader that is told that a slot has moved comes back for the new owner.
+        // Replace the state first. A reader that finds that a slot has moved retries, and must then see the new
+        // ownership.
         machine.replaceState(new AppliedState(
                 split.epoch(),
                 owned.below(slot),
@@ -146,7 +148,8 @@ final class OwnershipExecutor {
         }
         present.system.feeds.divideBefore(give.last() + 1);
         boolean all = give.last() == owned.last();
-        // What is given stays where it is, and what the shard keeps moves: so nothing can touch the former by mistake.
+        // The given slots stay in the old store, and the kept slots move to a new store. Later commands therefore
+        // cannot modify the given slots by mistake.
         ShardStore kept = all ? present.store.newEmpty(give.last(), give.last()) : present.store.split(give.last() + 1);
         SlotRanges left = all ? SlotRanges.NONE : owned.from(give.last() + 1);
         machine.replaceState(new AppliedState(
@@ -167,8 +170,11 @@ final class OwnershipExecutor {
         return one.epoch() == other.epoch() && one.slots().equals(other.slots()) && one.to() == other.to();
     }
 
-    /** What to answer instead of taking slots in; null if they are to be taken in. */
-    private static @Nullable CommandResult whyNot(AppliedState present, OwnershipCommand.AbsorbSlots absorb) {
+    /**
+     * Returns the result for an absorb command that is a duplicate or is invalid, or null if the slots should be
+     * absorbed.
+     */
+    private static @Nullable CommandResult resultIfSkipped(AppliedState present, OwnershipCommand.AbsorbSlots absorb) {
         SlotRanges owned = present.owned;
         if (present.epoch >= absorb.epoch() && owned.contains(absorb.first()) && owned.contains(absorb.last())) {
             return DONE;
@@ -183,7 +189,7 @@ final class OwnershipExecutor {
     }
 
     private CommandResult absorb(AppliedState present, long index, long now, OwnershipCommand.AbsorbPart part) {
-        CommandResult answer = whyNot(present, part.slots());
+        CommandResult answer = resultIfSkipped(present, part.slots());
         if (answer != null) {
             return answer;
         }
@@ -199,7 +205,7 @@ final class OwnershipExecutor {
     }
 
     private CommandResult absorb(AppliedState present, long index, long now, OwnershipCommand.AbsorbSlots absorb) {
-        CommandResult answer = whyNot(present, absorb);
+        CommandResult answer = resultIfSkipped(present, absorb);
         if (answer != null) {
             return answer;
         }
@@ -207,7 +213,7 @@ final class OwnershipExecutor {
         Piece piece = absorb.piece();
         ShardStore wider = present.store.widen(absorb.last());
         long offset = Math.max(present.versionOffset, piece.versionFloor() - index);
-        // Whoever reads goes on as before until all of it is there.
+        // Readers keep seeing the old ownership until all entries of the chunk are stored.
         machine.replaceState(new AppliedState(
                 present.epoch, owned, wider, present.sessions, meter, present.versionOffset, null, present.system));
         long time = Math.max(now, piece.logTimeMillis());
@@ -215,8 +221,7 @@ final class OwnershipExecutor {
         for (Piece.Entry entry : piece.entries()) {
             int slot = KeySlot.of(entry.key());
             if (slot < absorb.first() || slot > absorb.last()) {
-                throw new IllegalStateException("shard " + machine.shardId() + ": an entry of slot " + slot
-                        + " among those of slots " + absorb.first() + " to " + absorb.last());
+                throw new IllegalStateException("shard " + machine.shardId() + ": found an entry of slot " + slot + " in the merge chunk for slots " + absorb.first() + " to " + absorb.last());
             }
             StoredValue value = entry.value();
             wider.beginWrite(slot);
@@ -262,7 +267,10 @@ final class OwnershipExecutor {
         return new CommandResult.Covered(present.owned.endOfRun(restore.slot()));
     }
 
-    /** No log has an entry each microsecond, so a time in those is above all versions that were given before it. */
+    /**
+     * Raises the versions to at least the given time in microseconds. No log appends one entry per microsecond, so this
+     * value is larger than every version that was assigned before that time.
+     */
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
         long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);
         AppliedState next = new AppliedState(
@@ -290,7 +298,7 @@ final class OwnershipExecutor {
                 present.versionOffset,
                 null,
                 present.system));
-        machine.discard(given.store(), "slots that were given away were deleted");
+        machine.discard(given.store(), "the slots that were handed to another shard were deleted");
         return DONE;
     }
 }

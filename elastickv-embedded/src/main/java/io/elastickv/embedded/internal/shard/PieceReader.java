@@ -11,26 +11,29 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Reads the entries of consecutive slots, in the order of the slots. Any thread; takes milliseconds. */
+/**
+ * Reads the entries of a range of slots, in slot order, for a merge chunk. May be called from any thread, and takes
+ * milliseconds.
+ */
 final class PieceReader {
 
-    /** Each page passes over the bucket anew. */
+    /** Pages are large because each page scans the whole bucket again. */
     private static final int KEYS_PER_PAGE = 16_384;
 
-    /** What nobody changes may be looked at as it was before. */
+    /** The scan ID for read-only slots. It lets later pages reuse the key snapshot of an earlier page. */
     private static final int FROZEN = 1;
 
-    private static final int ANEW = 0;
+    private static final int FRESH = 0;
 
     /**
-     * What is taken in is put into a store while all shards of the loop wait: for some 0.3 s with so many entries, off
-     * heap. Their sizes hardly matter.
+     * The maximum number of entries in a merge chunk. All shards of an event loop wait while a chunk is inserted into
+     * the store, which takes about 0.3 s for this many entries off the heap. The size of the entries hardly matters.
      */
     private static final int MAX_ENTRIES = 150_000;
 
     private PieceReader() {}
 
-    /** Those of slots that nobody changes any more. */
+    /** Returns the entries of the given slots, which must be read-only. */
     static List<Piece.Entry> read(ShardStore store, int first, int last) {
         List<Piece.Entry> entries = new ArrayList<>();
         forEach(store, first, last, FROZEN, entry -> entries.add(entry));
@@ -38,21 +41,22 @@ final class PieceReader {
     }
 
     /**
-     * How far slots from {@code first} on fit into so many bytes, and into what is taken in at once.
+     * Determines how many slots, starting at {@code first}, fit into one merge chunk of {@code bytes} bytes and {@link
+     * #MAX_ENTRIES} entries.
      *
-     * @param last the last slot to look at
-     * @return the last slot that fits; {@code first} if it alone fits into {@code mostBytes}, and {@code first - 1}
-     *     otherwise
+     * @param last the last slot to consider
+     * @return the last slot that fits. If the first slot alone exceeds {@code bytes}, the result is {@code first} if
+     *     that slot fits into {@code mostBytes}, and {@code first - 1} otherwise.
      */
     static int measure(ShardStore store, int first, int last, long bytes, long mostBytes) {
         long[] sum = {0};
         int[] slot = {first};
         int[] fits = {last};
         int[] count = {0};
-        forEach(store, first, last, ANEW, entry -> {
+        forEach(store, first, last, FRESH, entry -> {
             int of = KeySlot.of(entry.key());
             if (of != slot[0] && sum[0] > bytes) {
-                fits[0] = slot[0]; // the first one, which is larger than a piece should be
+                fits[0] = slot[0]; // Only the first slot, which alone exceeds the target size.
                 return false;
             }
             slot[0] = of;
@@ -66,7 +70,7 @@ final class PieceReader {
         return fits[0];
     }
 
-    /** Shows the entries until {@code visitor} has enough; whether it saw all. */
+    /** Passes entries to {@code visitor} until it returns false. Returns whether all entries were visited. */
     private static boolean forEach(ShardStore store, int first, int last, int scanId, Predicate<Piece.Entry> visitor) {
         long order = ScanPosition.order(first, 0);
         long end = ScanPosition.order(last + 1, 0);

@@ -18,13 +18,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers queries, beside the apply thread. A value is there if it has not expired at the log's time; if it has at the
- * time of the read, the answer is either {@link QueryResult.NeedsTime} or, where that need not be an event of the log,
- * that it is absent. Queries for keys and counts go by the log's time alone.
+ * Answers queries, concurrently with the apply thread. A value that has expired by the log time is absent. A value may
+ * also have expired by the time of the read but not yet by the log time. A linearizable read then returns {@link
+ * QueryResult.NeedsTime}, so that the expiry is recorded in the log first, and any other read reports the value as
+ * absent. Queries that list or count keys use only the log time.
  */
 final class QueryExecutor {
 
-    /** In place of a time that the log needs: it needs none. */
+    /** Indicates that the log time does not need to advance. */
     private static final long NO_TIME = 0;
 
     private static final QueryResult TOO_LARGE = new QueryResult.TooLarge();
@@ -43,19 +44,19 @@ final class QueryExecutor {
         this.meter = meter;
     }
 
-    QueryResult execute(Query query, long readTimeMillis, boolean deathsAreLogged) {
-        Blocker blocker = deathsAreLogged ? blocker(query, readTimeMillis) : null;
+    QueryResult execute(Query query, long readTimeMillis, boolean linearizable) {
+        Blocker blocker = linearizable ? blocker(query, readTimeMillis) : null;
         if (blocker != null) {
             return new QueryResult.Blocked(blocker);
         }
         if (query instanceof Query.Get get) {
-            return get(get.key(), readTimeMillis, deathsAreLogged);
+            return get(get.key(), readTimeMillis, linearizable);
         }
         if (query instanceof Query.Describe describe) {
-            return describe(describe.key(), readTimeMillis, deathsAreLogged);
+            return describe(describe.key(), readTimeMillis, linearizable);
         }
         if (query instanceof Query.GetMany many) {
-            return getMany(many.keys(), readTimeMillis, deathsAreLogged);
+            return getMany(many.keys(), readTimeMillis, linearizable);
         }
         if (query instanceof Query.Scan scan) {
             return scan(ScanPosition.ofCursor(scan.cursor()), scan.limit());
@@ -95,7 +96,7 @@ final class QueryExecutor {
                 : new QueryResult.Keys(found);
     }
 
-    private QueryResult get(byte[] key, long readTimeMillis, boolean deathsAreLogged) {
+    private QueryResult get(byte[] key, long readTimeMillis, boolean linearizable) {
         int slot = KeySlot.of(key);
         if (!owned.contains(slot)) {
             return wrongShard;
@@ -107,12 +108,12 @@ final class QueryExecutor {
             return new QueryResult.Value(null);
         }
         if (Timed.isExpired(value.expiresAtMillis(), readTimeMillis)) {
-            return deathsAreLogged ? new QueryResult.NeedsTime(value.expiresAtMillis()) : new QueryResult.Value(null);
+            return linearizable ? new QueryResult.NeedsTime(value.expiresAtMillis()) : new QueryResult.Value(null);
         }
         return new QueryResult.Value(value);
     }
 
-    private QueryResult describe(byte[] key, long readTimeMillis, boolean deathsAreLogged) {
+    private QueryResult describe(byte[] key, long readTimeMillis, boolean linearizable) {
         int slot = KeySlot.of(key);
         if (!owned.contains(slot)) {
             return wrongShard;
@@ -124,7 +125,7 @@ final class QueryExecutor {
             return new QueryResult.Described(false, 0, 0, 0, 0);
         }
         if (Timed.isExpired(entry.expiresAtMillis(), readTimeMillis)) {
-            return deathsAreLogged
+            return linearizable
                     ? new QueryResult.NeedsTime(entry.expiresAtMillis())
                     : new QueryResult.Described(false, 0, 0, 0, 0);
         }
@@ -135,7 +136,7 @@ final class QueryExecutor {
                 true, entry.version(), entry.valueLength(), entry.expiresAtMillis(), timeToLiveMillis);
     }
 
-    private QueryResult getMany(List<byte[]> keys, long readTimeMillis, boolean deathsAreLogged) {
+    private QueryResult getMany(List<byte[]> keys, long readTimeMillis, boolean linearizable) {
         boolean oneSlot = true;
         for (byte[] key : keys) {
             int slot = KeySlot.of(key);
@@ -164,7 +165,8 @@ final class QueryExecutor {
                 Timed<StoredValue> read = store.get(slot, key);
                 int size = sizeOf(key, read.value());
                 meter.read(slot, key, size);
-                // Less than for one slot: they can be asked for in several parts.
+                // The limit is lower than for a single slot, because the caller can split keys of different slots into
+                // several queries.
                 left -= 4L * size;
                 if (left < 0) {
                     return TOO_LARGE;
@@ -172,7 +174,7 @@ final class QueryExecutor {
                 neededMillis = Math.max(neededMillis, add(read.value(), read.logTimeMillis(), readTimeMillis, values));
             }
         }
-        return deathsAreLogged && neededMillis != NO_TIME
+        return linearizable && neededMillis != NO_TIME
                 ? new QueryResult.NeedsTime(neededMillis)
                 : new QueryResult.Values(values, oneSlot);
     }
@@ -190,7 +192,8 @@ final class QueryExecutor {
     }
 
     /**
-     * Adds what is alive, null otherwise; returns the time that the log needs for that to be so, or {@link #NO_TIME}.
+     * Appends the value to {@code values}, or null if the value is absent or has expired. Returns the log time that is
+     * needed to make an expiry permanent, or {@link #NO_TIME}.
      */
     private static long add(
             @Nullable StoredValue value, long logTimeMillis, long readTimeMillis, List<@Nullable StoredValue> values) {

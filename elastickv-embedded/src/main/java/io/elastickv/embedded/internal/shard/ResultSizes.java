@@ -5,23 +5,24 @@ import io.elastickv.embedded.internal.command.CommandResult.BatchDone;
 import io.elastickv.embedded.internal.command.CommandResult.Written;
 
 /**
- * Computes the sizes of results that carry values. What is forgotten depends on it, so it is a function of the result
- * alone, and never changes: the figures of the heap are those of a 64-bit JVM with compressed references, rounded up.
+ * Computes the sizes of results that carry values. These sizes determine which results a shard discards, so they must
+ * depend only on the result and must never change. The heap sizes are those of a 64-bit JVM with compressed references,
+ * rounded up.
  */
 final class ResultSizes {
 
-    /** The result of a write, with the entry's place in its batch. */
+    /** The size of a write's result, including its element in the batch's result list. */
     private static final int WRITTEN_BYTES = 40;
 
-    /** A value with its version and expiry, and the head of its array. */
+    /** The size of a value's version and expiry time, plus the array header. */
     private static final int VALUE_BYTES = 56;
 
-    /** Its places in the order of all such results. */
+    /** The size of the result's bookkeeping in {@link ValueResults}. */
     private static final int ORDER_BYTES = 144;
 
     private ResultSizes() {}
 
-    /** As {@link SessionLimits#FIRST} count; 0 for a result that carries none. */
+    /** Returns the size as counted under {@link SessionLimits#FIRST}, or 0 if the result carries no values. */
     static int ofValues(CommandResult result) {
         if (result instanceof Written written) {
             return ofValues(written);
@@ -40,7 +41,7 @@ final class ResultSizes {
         return written.previous() == null ? 0 : 32 + written.previous().value().length;
     }
 
-    /** What a result that carries values takes on the heap. */
+    /** Returns the heap size of a result that carries values. */
     static int onHeap(CommandResult result) {
         int sum = ORDER_BYTES;
         if (result instanceof Written written) {

@@ -3,43 +3,45 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.embedded.internal.command.Command;
 
 /**
- * How much a shard remembers for retries. Part of the state machine: equal on all replicas of a shard at all times. A
- * log begins with {@link #FIRST}; others come into force by a {@link Command.LimitSessions} in it.
+ * Limits on the results that a shard retains in order to recognize retries. The limits are part of the replicated
+ * state, so they are always equal on all replicas of a shard. A log starts with {@link #FIRST}, and a {@link
+ * Command.LimitSessions} entry changes the limits.
  *
- * @param maxSessions beyond, the one used longest ago is closed
- * @param idleMillis a session not used for so long, by the log's time, is closed
- * @param maxResultsPerSession the span of sequences kept; beyond, the oldest results are forgotten
- * @param maxPayloadBytes of all sessions together: what results carry of previous values; beyond, the oldest such
- *     results are forgotten, one at least is kept
- * @param maxHeapBytes of all sessions together: what they take on the heap, without such values; beyond, the results of
- *     the sessions used longest ago are forgotten. 0 for no such limit, and then values count without what surrounds
- *     them
+ * @param maxSessions the maximum number of sessions; above it, the least recently used session is closed
+ * @param idleMillis the idle time, measured in log time, after which a session is closed
+ * @param maxResultsPerSession the maximum span of sequence numbers per session; above it, the oldest results are
+ *     discarded
+ * @param maxPayloadBytes the maximum total size of the previous values in the results of all sessions; above it, the
+ *     oldest results with values are discarded, but at least one is kept
+ * @param maxHeapBytes the maximum heap size of all sessions, excluding previous values; above it, the results of the
+ *     least recently used sessions are discarded. 0 disables this limit, and values are then counted without their
+ *     object overhead.
  */
 public record SessionLimits(
         int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes) {
 
     /**
-     * Those of the first version, which a log has until it says otherwise: 10,000 sessions, one hour, 262,144 results
-     * (over half a minute of a busy node), 64 MiB of values.
+     * The limits of the first release, which apply until the log sets others: 10,000 sessions, one hour, 262,144
+     * results (more than half a minute of a busy node's writes), and 64 MiB of values.
      */
     public static final SessionLimits FIRST = new SessionLimits(10_000, 3_600_000, 1 << 18, 64L << 20);
 
     /**
-     * Those that leaders put into force: a node has a dozen shards, and may have a heap of 256 MB. 8 MiB are some
-     * 200,000 results, those under way of a dozen nodes as busy as they can be.
+     * The limits that leaders set. They suit a node with a dozen shards and a heap of only 256 MB. 8 MiB hold about
+     * 200,000 results, which covers the writes in flight from a dozen fully loaded nodes.
      */
     public static final SessionLimits DEFAULTS = new SessionLimits(10_000, 3_600_000, 1 << 18, 8L << 20, 8L << 20);
 
-    /** Checks the limits. */
+    /** Validates the limits. */
     public SessionLimits {
         if (maxSessions < 1 || idleMillis < 1 || maxResultsPerSession < 1 || maxPayloadBytes < 0 || maxHeapBytes < 0) {
-            throw new IllegalArgumentException("session limits: " + maxSessions + " sessions, " + idleMillis + " ms, "
+            throw new IllegalArgumentException("invalid session limits: " + maxSessions + " sessions, " + idleMillis + " ms, "
                     + maxResultsPerSession + " results, " + maxPayloadBytes + " bytes of values, " + maxHeapBytes
-                    + " bytes without them");
+                    + " bytes of heap");
         }
     }
 
-    /** Limits without one for the heap. */
+    /** Creates limits without a heap limit. */
     public SessionLimits(int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes) {
         this(maxSessions, idleMillis, maxResultsPerSession, maxPayloadBytes, 0);
     }
@@ -53,7 +55,7 @@ public record SessionLimits(
                 command.maxHeapBytes());
     }
 
-    /** What puts them into force. */
+    /** Returns the command that sets these limits. */
     public Command.LimitSessions command() {
         return new Command.LimitSessions(maxSessions, idleMillis, maxResultsPerSession, maxPayloadBytes, maxHeapBytes);
     }

@@ -3,49 +3,52 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.embedded.internal.command.CommandResult;
 import org.jspecify.annotations.Nullable;
 
-/** The results of one session: a ring over the sequences from {@link #floor} on. Not thread-safe. */
+/**
+ * The results of one client session, stored in a ring buffer that is indexed by sequence number and starts at {@link
+ * #floor}. Not thread-safe.
+ */
 final class SessionResults {
 
     private static final int MIN_RING = 16;
-    /** A ring of this length is kept although it is empty. */
+    /** A ring of up to this length is never shrunk, even if it is empty. */
     private static final int KEEP_RING = 64;
 
-    // How much each takes on the heap of a 64-bit JVM with compressed references. Never changed: what replicas forget
-    // depends on these, and all must forget the same.
+    // Heap sizes on a 64-bit JVM with compressed references. These values must never change, because they determine
+    // which results are discarded, and all replicas must discard the same results.
     private static final int SESSION_BYTES = 400;
     private static final int SEQUENCE_BYTES = 8;
     private static final int RESULT_BYTES = 32;
 
-    /** A result that carries values, with its number among all such results of the table. */
+    /** A result that carries values, with its position among all such results in the session table. */
     private record WithValues(CommandResult result, long order) {}
 
-    /** Sees results. */
+    /** Receives results. */
     @FunctionalInterface
     interface Visitor {
-        /** Sees one; {@code payloadOrder} is 0 for a result without values. */
+        /** Receives one result. {@code payloadOrder} is 0 if the result carries no values. */
         void visit(long sequence, CommandResult result, long payloadOrder);
     }
 
-    /** When it was copied last, in captures of the table; see {@link SessionStore}. */
+    /** The capture period in which this instance was created or copied. See {@link SessionStore}. */
     final int period;
 
     long lastUseMillis;
-    /** Smaller sequences are forgotten. */
+    /** The results of smaller sequence numbers have been discarded. */
     long floor;
-    /** The largest sequence seen. */
+    /** The largest sequence number seen. */
     long last;
 
-    /** Results, and results {@link WithValues}. */
+    /** Each element is a {@link CommandResult}, a {@link WithValues} or null. */
     private @Nullable Object[] ring;
 
-    /** How many there are. */
+    /** The number of results in the ring. */
     private int count;
 
     SessionResults(int period, long nowMillis) {
         this(period, nowMillis, 0, 0);
     }
 
-    /** For results from {@code floor} to {@code last}, without any. */
+    /** Creates an empty instance with room for the sequence numbers from {@code floor} to {@code last}. */
     SessionResults(int period, long lastUseMillis, long floor, long last) {
         this.period = period;
         this.lastUseMillis = lastUseMillis;
@@ -67,13 +70,13 @@ final class SessionResults {
         return new SessionResults(newPeriod, this);
     }
 
-    /** The result of a sequence not below the floor; null if it is not known. */
+    /** Returns the result for a sequence number, which must not be below the floor, or null if there is no result. */
     @Nullable
     CommandResult get(long sequence) {
         return sequence <= last ? resultOf(ring[indexOf(sequence)]) : null;
     }
 
-    /** Sets the result of a sequence not below the floor. */
+    /** Stores the result for a sequence number, which must not be below the floor. */
     void put(long sequence, CommandResult result, long payloadOrder) {
         widenTo(sequence);
         last = Math.max(last, sequence);
@@ -81,12 +84,12 @@ final class SessionResults {
         ring[indexOf(sequence)] = payloadOrder > 0 ? new WithValues(result, payloadOrder) : result;
     }
 
-    /** Forgets the results below {@code newFloor}, which is not less than the floor, and shows them. */
+    /** Discards the results below {@code newFloor} and passes them to the visitor. The floor must not decrease. */
     void raiseFloor(long newFloor, Visitor forgotten) {
         long end = Math.min(newFloor, last + 1);
         for (long sequence = floor; sequence < end; sequence++) {
             int i = indexOf(sequence);
-            show(sequence, ring[i], forgotten);
+            visitIfPresent(sequence, ring[i], forgotten);
             count -= ring[i] == null ? 0 : 1;
             ring[i] = null;
         }
@@ -99,26 +102,26 @@ final class SessionResults {
     }
 
     /**
-     * About what it takes on the heap, without the values that results carry: a function of what is remembered alone,
-     * whatever became of it before.
+     * Returns the approximate heap size, excluding the values in the results. The estimate depends only on the retained
+     * results, not on the ring's actual capacity.
      */
     long heapBytes() {
         return SESSION_BYTES + SEQUENCE_BYTES * (last - floor + 1) + (long) RESULT_BYTES * count;
     }
 
-    /** How many sequences it knows the results of, or would. */
+    /** Returns the number of sequence numbers from the floor to the last one, including those without a result. */
     long span() {
         return last - floor + 1;
     }
 
-    /** Shows all results, in the order of their sequences. */
+    /** Visits all results in the order of their sequence numbers. */
     void forEach(Visitor visitor) {
         for (long sequence = floor; sequence <= last; sequence++) {
-            show(sequence, ring[indexOf(sequence)], visitor);
+            visitIfPresent(sequence, ring[indexOf(sequence)], visitor);
         }
     }
 
-    private static void show(long sequence, @Nullable Object kept, Visitor visitor) {
+    private static void visitIfPresent(long sequence, @Nullable Object kept, Visitor visitor) {
         CommandResult result = resultOf(kept);
         if (result != null) {
             visitor.visit(sequence, result, kept instanceof WithValues with ? with.order() : 0);

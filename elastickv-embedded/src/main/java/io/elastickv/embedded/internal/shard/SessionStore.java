@@ -13,13 +13,12 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of a {@link SessionTable} with their results, in the order of their last use, and how much they take.
- * What {@link #capture} returns may be read by another thread, because from then on a session is copied before it
- * changes.
+ * Stores the sessions of a {@link SessionTable} and their results in least-recently-used order, and tracks their size.
+ * Another thread may read the result of {@link #capture}, because a captured session is copied before it is modified.
  */
 final class SessionStore {
 
-    /** One session. */
+    /** A client session. */
     static final class Session {
 
         final long id;
@@ -30,34 +29,38 @@ final class SessionStore {
             this.results = results;
         }
 
-        /** To be read only. */
+        /** Returns the session's results, which the caller must not modify. */
         SessionResults results() {
             return results;
         }
     }
 
     /**
-     * In place of a session's id: all that were closed; the last use is that of the one used last. No session has it.
+     * A reserved ID that represents all closed sessions together. Its time of last use is the latest of any closed
+     * session. No real session has this ID.
      */
     static final long CLOSED = 0;
 
     /**
-     * A session at some time; immutable as long as somebody may read it.
+     * A session as of a capture. Immutable for as long as it can be read.
      *
-     * @param id the session's id, or {@link #CLOSED}
-     * @param results what is remembered of it
+     * @param id the session's ID, or {@link #CLOSED}
+     * @param results the session's retained results
      */
     record Captured(long id, SessionResults results) {}
 
     private final LinkedHashMap<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
     private final ValueResults values = new ValueResults();
 
-    /** No session that was closed, here or where slots came from, was used later, by the log's time. */
+    /**
+     * The latest log time at which any closed session was used, including sessions closed by shards that this shard
+     * received slots from.
+     */
     private long lastClosedMillis;
 
-    /** The sum of what the sessions take. */
+    /** The total heap size of the sessions. */
     private long heapBytes;
-    /** What a session had before the present period may be read elsewhere. */
+    /** Incremented by each capture. Results from an earlier period may be shared and must be copied before a change. */
     private int period;
 
     boolean isEmpty() {
@@ -68,12 +71,12 @@ final class SessionStore {
         return sessions.size();
     }
 
-    /** All, the one used longest ago first. */
+    /** Returns all sessions, least recently used first. */
     Collection<Session> all() {
         return Collections.unmodifiableCollection(sessions.values());
     }
 
-    /** The one used longest ago; there is one. */
+    /** Returns the least recently used session. The store must not be empty. */
     Session eldest() {
         return sessions.values().iterator().next();
     }
@@ -82,18 +85,18 @@ final class SessionStore {
         return sessions.containsKey(id);
     }
 
-    /** The session, which is used now; null if it is not known. */
+    /** Returns the session and marks it as most recently used, or returns null if the session is unknown. */
     @Nullable
     Session use(long id) {
         return sessions.get(id);
     }
 
-    /** Adds one without results. */
+    /** Adds a session without results. */
     void add(long id, long nowMillis) {
         put(new Session(id, new SessionResults(period, nowMillis)));
     }
 
-    /** Adds one whose results below {@code floor} are forgotten. */
+    /** Adds a session whose results below {@code floor} have been discarded. */
     Session add(long id, long lastUseMillis, long floor) {
         Session session = new Session(id, new SessionResults(period, lastUseMillis, floor, floor - 1));
         put(session);
@@ -106,15 +109,15 @@ final class SessionStore {
     }
 
     /**
-     * Notes a use, by the log's time. Not backwards: the log that it was used in before may have been ahead of this
-     * one.
+     * Records a use at the given log time. The time of last use never decreases, because the session may come from a
+     * shard whose log time was ahead.
      */
     void used(Session session, long millis) {
         SessionResults results = writable(session);
         results.lastUseMillis = Math.max(results.lastUseMillis, millis);
     }
 
-    /** Keeps a result, the values in which have {@code size} bytes. */
+    /** Stores a result whose values have a total of {@code size} bytes. */
     void keep(Session session, long sequence, CommandResult result, int size) {
         put(session, sequence, result, size > 0 ? values.add(session, sequence, size) : 0);
     }
@@ -127,8 +130,8 @@ final class SessionStore {
     }
 
     /**
-     * Puts {@code instead} in the place of the eldest results with values, until these have {@code maxBytes} or are
-     * one.
+     * Replaces the oldest results that carry values with {@code instead}, until the values take at most {@code
+     * maxBytes} or only one such result remains.
      */
     void replaceValues(long maxBytes, CommandResult instead) {
         while (values.bytes() > maxBytes && values.size() > 1) {
@@ -137,18 +140,18 @@ final class SessionStore {
         }
     }
 
-    /** Measures the results with values anew. */
+    /** Recomputes the sizes of the results that carry values. */
     void resizeValues(ToIntFunction<CommandResult> size) {
         values.resize(value -> {
             CommandResult result = value.session().results.get(value.sequence());
             if (result == null) {
-                throw new IllegalStateException("a result with values is not there");
+                throw new IllegalStateException("an indexed result with values is missing");
             }
             return size.applyAsInt(result);
         });
     }
 
-    /** Forgets the results below {@code floor}. */
+    /** Discards the session's results below {@code floor}. */
     void raiseFloor(Session session, long floor) {
         if (floor > session.results.floor) {
             SessionResults results = writable(session);
@@ -162,7 +165,7 @@ final class SessionStore {
         }
     }
 
-    /** Forgets the session, but for when it was used if no closed one was later. */
+    /** Removes the session. Only its time of last use is kept, in {@link #lastClosedMillis}. */
     void close(Session session) {
         session.results.forEach((sequence, result, order) -> {
             if (order > 0) {
@@ -174,17 +177,20 @@ final class SessionStore {
         sessions.remove(session.id);
     }
 
-    /** A session that was used last at {@code lastUseMillis} is not known here, and must not be taken for a new one. */
+    /**
+     * Records that a session last used at {@code lastUseMillis} was closed, so that it is not mistaken for a new
+     * session.
+     */
     void closedElsewhere(long lastUseMillis) {
         lastClosedMillis = Math.max(lastClosedMillis, lastUseMillis);
     }
 
-    /** When the closed one that was used last was; 0 if none was closed. */
+    /** Returns the latest time at which a closed session was used, or 0 if no session was closed. */
     long lastClosedMillis() {
         return lastClosedMillis;
     }
 
-    /** Puts them in the order of their last use again, after sessions of another log were added. */
+    /** Restores the least-recently-used order after sessions from another shard were added. */
     void sort() {
         List<Session> byUse = new ArrayList<>(sessions.values());
         byUse.sort(Comparator.comparingLong(session -> session.results.lastUseMillis));
@@ -192,17 +198,17 @@ final class SessionStore {
         byUse.forEach(session -> sessions.put(session.id, session));
     }
 
-    /** The bytes of previous values that are kept. */
+    /** Returns the total size of the previous values in the retained results. */
     long valueBytes() {
         return values.bytes();
     }
 
-    /** About what all sessions take on the heap, without such values. */
+    /** Returns the approximate heap size of all sessions, excluding previous values. */
     long heapBytes() {
         return heapBytes;
     }
 
-    /** All sessions as they are now, the one used longest ago first. Takes a few nanoseconds per session. */
+    /** Captures all sessions, least recently used first. Takes a few nanoseconds per session. */
     List<Captured> capture() {
         period++;
         List<Captured> captured = new ArrayList<>(sessions.size() + 1);
@@ -216,13 +222,13 @@ final class SessionStore {
     }
 
     /**
-     * One of its own with the same. Takes as long as {@link #capture}, and some ten nanoseconds for each result that
+     * Returns an independent copy. Takes as long as {@link #capture}, plus about ten nanoseconds for each result that
      * carries values.
      */
     SessionStore copy() {
         List<Captured> all = capture();
         SessionStore copy = new SessionStore();
-        copy.period = period; // what is shared is older, so both copy before they change it
+        copy.period = period; // The shared results belong to an older period, so both stores copy them before a change.
         Map<Long, Session> byId = new HashMap<>();
         for (Captured captured : all) {
             Session session = copy.restore(captured);
@@ -233,7 +239,7 @@ final class SessionStore {
         values.forEach(value -> {
             Session session = byId.get(value.session().id);
             if (session == null) {
-                throw new IllegalStateException("a result of session " + value.session().id + ", which is closed");
+                throw new IllegalStateException("found a result of the closed session " + value.session().id);
             }
             copy.values.restore(session, value.sequence(), value.bytes());
         });
@@ -241,7 +247,10 @@ final class SessionStore {
         return copy;
     }
 
-    /** Takes over a session that another store had, in the order of their last use, before anything else happens. */
+    /**
+     * Adds a session that was captured from another store. Sessions must be restored in least-recently-used order,
+     * before any other operation.
+     */
     @Nullable
     Session restore(Captured captured) {
         if (captured.id() == CLOSED) {
@@ -253,7 +262,7 @@ final class SessionStore {
         return session;
     }
 
-    /** Takes over which results carry values, after all sessions are restored. */
+    /** Rebuilds the index of results that carry values. Call this method after all sessions are restored. */
     void restoreValues(ToIntFunction<CommandResult> size) {
         record Found(long order, Session session, long sequence, int size) {}
         List<Found> found = new ArrayList<>();

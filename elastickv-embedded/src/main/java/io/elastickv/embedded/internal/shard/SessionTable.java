@@ -11,16 +11,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the results of commands, so that a retry is answered with the first result instead of being applied again.
- * Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), section 6.3; here with many outstanding commands
- * per session, in any order, as RIFL has them (C. Lee et al., SOSP 2015).
+ * Retains the results of commands, so that a retry receives the original result instead of being applied again. The
+ * design follows D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), section 6.3. As in RIFL (C. Lee et al.,
+ * SOSP 2015), a session may have many outstanding commands, which may arrive in any order.
  *
- * <p>A command whose slot has become this shard's may come with a session that another shard opened, and that is not
- * known here because the slot came before. It is taken in with its first command (ADR 0014), unless it may be one that
- * was closed, here or where slots came from: then the command may have been applied.
+ * <p>After a slot has moved to this shard, a command may carry a session that the previous owner opened after the move.
+ * This shard adopts the unknown session with its first command (ADR 0014). The exception is a session that may have
+ * been closed, either here or by a shard that slots came from. That session is rejected, because its command may
+ * already have been applied.
  *
- * <p>Everything it forgets, it forgets at a place in the log that is the same on every replica. For the apply thread
- * only.
+ * <p>Every replica discards the same sessions and results at the same log position. Used on the apply thread only.
  */
 final class SessionTable {
 
@@ -28,7 +28,7 @@ final class SessionTable {
     private static final CommandResult UNKNOWN = new CommandResult.SessionUnknown();
 
     private SessionLimits limits;
-    /** Whether the log has set them. */
+    /** Whether a log entry has set the limits. */
     private boolean limitedByLog;
 
     private final SessionStore sessions;
@@ -37,7 +37,7 @@ final class SessionTable {
         this(limits, false);
     }
 
-    /** An empty one, {@code limitedByLog} if the log has set the limits. */
+    /** Creates an empty table. {@code limitedByLog} is true if a log entry has set the limits. */
     SessionTable(SessionLimits limits, boolean limitedByLog) {
         this(limits, limitedByLog, new SessionStore());
     }
@@ -48,7 +48,7 @@ final class SessionTable {
         this.sessions = sessions;
     }
 
-    /** Other limits are in force from now on, set by the log. Idle sessions are closed, too. */
+    /** Applies new limits from a log entry, and also closes idle sessions. */
     void limit(SessionLimits others, long nowMillis) {
         limits = others;
         limitedByLog = true;
@@ -64,18 +64,18 @@ final class SessionTable {
         makeRoom(null);
     }
 
-    /** The limits that the log has set; null if it has not. */
+    /** Returns the limits that a log entry has set, or null if the initial limits still apply. */
     @Nullable
     SessionLimits limitsOfLog() {
         return limitedByLog ? limits : null;
     }
 
-    /** Whether a session was not used for so long that it would be closed at {@code nowMillis}. */
+    /** Returns whether any session has been idle for long enough to be closed at {@code nowMillis}. */
     boolean hasIdle(long nowMillis) {
         return !sessions.isEmpty() && nowMillis - sessions.eldest().results().lastUseMillis >= limits.idleMillis();
     }
 
-    /** Opens a session; the one used longest ago gives way if there are too many. */
+    /** Opens a session. If there are too many sessions, the least recently used session is closed. */
     void open(long id, long nowMillis) {
         closeIdle(nowMillis);
         add(id, nowMillis);
@@ -88,17 +88,18 @@ final class SessionTable {
         }
     }
 
-    /** As {@link #begin(long, long, long, long, long)}, in a session of this shard. */
+    /** Like {@link #begin(long, long, long, long, long)}, for a session that this shard opened. */
     @Nullable
     CommandResult begin(long id, long sequence, long ackedBelow, long nowMillis) {
         return begin(id, 0, sequence, ackedBelow, nowMillis);
     }
 
     /**
-     * Begins a command.
+     * Checks whether a command should be applied.
      *
-     * @param openedMillis when another shard opened the session; 0 if this one did
-     * @return what to answer instead of applying it; null to apply it, and then call {@link #finish}
+     * @param openedMillis the time at which another shard opened the session, or 0 if this shard opened it
+     * @return the result to return instead of applying the command, or null if the caller should apply the command and
+     *     then call {@link #finish}
      */
     @Nullable
     CommandResult begin(long id, long openedMillis, long sequence, long ackedBelow, long nowMillis) {
@@ -116,11 +117,11 @@ final class SessionTable {
         return sequence < results.floor ? FORGOTTEN : results.get(sequence);
     }
 
-    /** Keeps the result of a command that {@link #begin} let through. */
+    /** Stores the result of a command for which {@link #begin} returned null. */
     void finish(long id, long sequence, CommandResult result) {
         Session session = sessions.use(id);
         if (session == null) {
-            throw new IllegalStateException("session " + id + " vanished during a command");
+            throw new IllegalStateException("session " + id + " was closed while one of its commands was being applied");
         }
         keep(session, sequence, result);
         makeRoom(session);
@@ -134,21 +135,25 @@ final class SessionTable {
         forgetValues();
     }
 
-    /** The sequences stay known, so a retry is not applied; what it answers is that the result is forgotten. */
+    /**
+     * Discards results with values that exceed the payload limit. Their sequence numbers stay known, so a retry is not
+     * applied again and receives {@link CommandResult.OutcomeForgotten}.
+     */
     private void forgetValues() {
         sessions.replaceValues(limits.maxPayloadBytes(), FORGOTTEN);
     }
 
     /**
-     * Forgets results if all sessions together take too much: those of the sessions used longest ago, which most likely
-     * nobody uses any more, and of {@code present}, whose turn it is, the older half. The sessions stay, so that
-     * nothing is applied again.
+     * Discards results if the sessions exceed the heap limit. The results of the least recently used sessions go first,
+     * because those sessions are probably abandoned. If that is not enough, the older half of the results of {@code
+     * present}, the session of the current command, is discarded. The sessions stay open, so no command is applied
+     * twice.
      */
     private void makeRoom(@Nullable Session present) {
         if (!limits.countHeap() || sessions.heapBytes() <= limits.maxHeapBytes()) {
             return;
         }
-        long enough = limits.maxHeapBytes() - limits.maxHeapBytes() / 8; // not again with the next command
+        long enough = limits.maxHeapBytes() - limits.maxHeapBytes() / 8; // Leaves room for the next commands.
         for (Session session : sessions.all()) {
             if (session != present && session.results().span() > 0) {
                 sessions.raiseFloor(session, session.results().last + 1);
@@ -167,30 +172,30 @@ final class SessionTable {
         return sessions.size();
     }
 
-    /** The bytes of previous values that are kept. */
+    /** Returns the total size of the previous values in the retained results. */
     long payloadBytes() {
         return sessions.valueBytes();
     }
 
-    /** About what all sessions take on the heap, without such values. */
+    /** Returns the approximate heap size of all sessions, excluding previous values. */
     long heapBytes() {
         return sessions.heapBytes();
     }
 
-    /** All sessions as they are now, the one used longest ago first. Takes a few nanoseconds per session. */
+    /** Captures all sessions, least recently used first. Takes a few nanoseconds per session. */
     List<Captured> capture() {
         return sessions.capture();
     }
 
     /**
-     * A table of its own that remembers the same. Takes as long as {@link #capture}, and some ten nanoseconds for each
-     * result that carries values.
+     * Returns an independent copy. Takes as long as {@link #capture}, plus about ten nanoseconds for each result that
+     * carries values.
      */
     SessionTable copy() {
         return new SessionTable(limits, limitedByLog, sessions.copy());
     }
 
-    /** What is remembered of all sessions, to be added to another table. */
+    /** Converts captured sessions to the form that {@link #absorb} accepts. */
     static List<Piece.Session> export(List<Captured> all) {
         List<Piece.Session> exported = new ArrayList<>(all.size());
         for (Captured captured : all) {
@@ -203,20 +208,24 @@ final class SessionTable {
     }
 
     /**
-     * Adds what another shard remembers. Of a session that both know each has results that the other has not, and never
-     * another result of the same command: only the owner of its slot decided it. One that only one of them knows the
-     * other may have closed, with results in it. If it closes sessions that are not idle, this one is closed as well: a
-     * retry would be applied again.
+     * Merges the sessions of another shard into this table.
      *
-     * @param nowMillis the log's time, not before that of the other shard
+     * <p>If both shards know a session, their results are combined. The results never conflict, because only the owner
+     * of a command's slot applied the command.
+     *
+     * <p>If only one shard knows a session, the other shard may have closed the session and discarded its results. If
+     * that other shard has closed any session that was not idle, the session is closed here too. Otherwise a retry
+     * could be applied a second time.
+     *
+     * @param nowMillis the log time, which must not be earlier than the other shard's log time
      */
     void absorb(List<Piece.Session> others, long nowMillis) {
-        boolean full = closesBusyOnes(sessions.lastClosedMillis(), nowMillis);
+        boolean full = hasClosedActiveSession(sessions.lastClosedMillis(), nowMillis);
         Set<Long> known = new HashSet<>();
         boolean fullThere = false;
         for (Piece.Session other : others) {
             known.add(other.id());
-            fullThere |= other.id() == SessionStore.CLOSED && closesBusyOnes(other.lastUseMillis(), nowMillis);
+            fullThere |= other.id() == SessionStore.CLOSED && hasClosedActiveSession(other.lastUseMillis(), nowMillis);
         }
         if (fullThere) {
             for (Session session : List.copyOf(sessions.all())) {
@@ -250,17 +259,20 @@ final class SessionTable {
         makeRoom(null);
     }
 
-    /** Takes over a session that another table had, in the order of their last use, before anything else happens. */
+    /**
+     * Adds a session that was captured from another table. Sessions must be restored in least-recently-used order,
+     * before any other operation.
+     */
     void restore(Captured captured) {
         sessions.restore(captured);
     }
 
-    /** Takes over which results carry values, after all sessions are restored. */
+    /** Rebuilds the index of results that carry values. Call this method after all sessions are restored. */
     void restorePayloads() {
         sessions.restoreValues(this::sizeOf);
     }
 
-    /** Whether a result must have been numbered when it was kept. */
+    /** Returns whether a result carries values, in which case it was given an order number when it was stored. */
     static boolean carriesValues(CommandResult result) {
         return ResultSizes.ofValues(result) > 0;
     }
@@ -275,7 +287,7 @@ final class SessionTable {
         }
     }
 
-    private boolean closesBusyOnes(long lastClosed, long nowMillis) {
+    private boolean hasClosedActiveSession(long lastClosed, long nowMillis) {
         return lastClosed != 0 && nowMillis - lastClosed < limits.idleMillis();
     }
 

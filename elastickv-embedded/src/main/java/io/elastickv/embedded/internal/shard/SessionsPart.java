@@ -19,20 +19,28 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions in a checkpoint: a file of its own, written anew each time. Contents, all numbers varints: in version 2
- * first whether the log has set limits (0 or 1) and these (see {@link SessionLimits}), and the number of parts of what
- * is being taken in with each part's length and bytes (see {@link ArrivingPiece}), of which version 1 has neither; then
- * for each session, the one used longest ago first: id (0 for all that were closed, of which only the last use counts),
- * time of the last use, floor, last sequence minus floor plus one, number of results; for each result: sequence minus
- * floor, its number among the results that carry values (0 for those that carry none), length, the result as
- * {@link ResultCodec} encodes it.
+ * The sessions file of a checkpoint, which is rewritten for every checkpoint. All numbers are varints.
+ *
+ * <p>Version 2 starts with two sections that version 1 lacks:
+ *
+ * <ul>
+ * <li>A flag (0 or 1) for whether a log entry has set the {@link SessionLimits}, followed by the limits if it has.
+ * <li>The number of buffered merge chunk parts (see {@link ArrivingPiece}), followed by each part's length and bytes.
+ * </ul>
+ *
+ * <p>The sessions follow, least recently used first. Each session consists of its ID, its time of last use, its floor,
+ * its last sequence number minus the floor plus one, the number of results, and the results. The ID 0 represents all
+ * closed sessions, and only its time of last use is meaningful.
+ *
+ * <p>Each result consists of its sequence number minus the floor, its order number among the results that carry values
+ * (0 if it carries none), its length, and its {@link ResultCodec} encoding.
  */
 final class SessionsPart implements CheckpointSource.Part {
 
-    /** What such a file holds. */
+    /** The contents of a sessions file. */
     record Contents(SessionTable sessions, ArrivingPiece arriving) {}
 
-    /** The version whose contents begin with more than sessions. */
+    /** The format version that has the limits and the merge chunk parts before the sessions. */
     private static final int VERSION = 2;
 
     private static final int RESULTS_PER_STEP = 4096;
@@ -45,9 +53,9 @@ final class SessionsPart implements CheckpointSource.Part {
 
     private volatile ArrivingPiece arriving;
     private volatile List<SessionStore.Captured> sessions;
-    /** Of the next session; pass only. */
+    /** The index of the next session to write. Used only by the thread that writes the checkpoint. */
     private int next;
-    /** What comes before the sessions; pass only. */
+    /** Whether the sections before the sessions are written. Used only by the thread that writes the checkpoint. */
     private boolean hasBegun;
 
     SessionsPart(
@@ -67,8 +75,8 @@ final class SessionsPart implements CheckpointSource.Part {
     }
 
     /**
-     * See {@link io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest#sessionsVersion}: what the
-     * contents need.
+     * Returns the lowest format version that can represent the contents. See {@link
+     * io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest#sessionsVersion}.
      */
     int version() {
         return version;
@@ -106,7 +114,8 @@ final class SessionsPart implements CheckpointSource.Part {
             results += 1 + write(all.get(next++), out);
         }
         boolean more = next < all.size();
-        owner.checkAlive(); // or what was taken for all was what is left after the end
+        // A closed capture empties the session list, which must not be mistaken for the end of the data.
+        owner.checkAlive();
         if (!more) {
             release();
         }
@@ -145,7 +154,7 @@ final class SessionsPart implements CheckpointSource.Part {
         for (long count = in.getVarint(); count > 0; count--) {
             byte[] encoded = in.getBytes(in.getLength(CommandLimits.MAX_COMMAND_BYTES));
             if (!(decode(in, CommandCodec::decode, encoded).command() instanceof OwnershipCommand.AbsorbPart part)) {
-                throw in.damaged("another command than a part of slots");
+                throw in.damaged("expected a merge chunk part, but found another command");
             }
             parts.add(part);
         }
@@ -186,14 +195,14 @@ final class SessionsPart implements CheckpointSource.Part {
     }
 
     /**
-     * Reads what was written into an empty table.
+     * Reads a sessions file into a new session table.
      *
      * @param version see {@link io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest#sessionsVersion}
-     * @param first the limits that a log begins with
+     * @param first the limits that apply if no log entry has set any
      */
     static Contents read(CheckpointInput in, int version, SessionLimits first) throws IOException {
         if (version > VERSION) {
-            throw in.damaged("sessions of version " + version + ", known are 1 and " + VERSION);
+            throw in.damaged("the sessions file has format version " + version + ", but the supported versions are 1 and " + VERSION);
         }
         boolean limited = version == VERSION && in.getNumber(1) == 1;
         SessionLimits limits = limited ? readLimits(in) : first;
@@ -210,14 +219,14 @@ final class SessionsPart implements CheckpointSource.Part {
             for (long i = 0; i < count; i++) {
                 long offset = in.getNumber(span - 1);
                 if (offset < least) {
-                    throw in.damaged("results out of order");
+                    throw in.damaged("the results of a session are out of order");
                 }
                 least = offset + 1;
                 long payloadOrder = in.getNumber(Long.MAX_VALUE);
                 CommandResult result =
                         decode(in, ResultCodec::decode, in.getBytes(in.getLength(Integer.MAX_VALUE - 8)));
                 if (SessionTable.carriesValues(result) != payloadOrder > 0) {
-                    throw in.damaged("a result without its place in the order, or with one that it has not");
+                    throw in.damaged("a result's order number does not match whether the result carries values");
                 }
                 results.put(floor + offset, result, payloadOrder);
             }

@@ -32,11 +32,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a shard's log does: {@link #apply} is a deterministic function of the entries before and the entry. One thread
- * applies; any number query beside it.
+ * The replicated state machine of a shard. The outcome of {@link #apply} depends only on the entry and the entries
+ * before it. A single thread applies entries, and any number of threads may run queries concurrently.
  *
- * <p>Time is the log's time: the largest of all times that envelopes carried so far. It alone decides at apply whether
- * a key has expired; an expired key is absent for every command.
+ * <p>The state machine's clock is the log time, which is the largest timestamp of all envelopes applied so far. Only
+ * the log time determines whether a key has expired when a command is applied. Every command treats an expired key as
+ * absent.
  */
 public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
@@ -46,7 +47,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     private static final long CAPTURE_BYTES = 128L << 20;
 
-    /** Room for half a million shards, and for 2^44 entries of each one's log. */
+    /** The bits of a session ID that hold the shard ID. They allow half a million shards with 2^44 log entries each. */
     private static final int SESSION_SHARD_BITS = 19;
 
     private final int shardId;
@@ -56,7 +57,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     private volatile AppliedState state;
 
     private final CaptureBound captureBound =
-            // A backup captures all shards at once.
+            // A backup captures all shards at once, so the total is bounded as well.
             new CaptureBound(
                     Math.min(CAPTURE_BYTES, Runtime.getRuntime().maxMemory() / 16),
                     Runtime.getRuntime().maxMemory() / 4);
@@ -65,13 +66,13 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     private final OwnershipExecutor ownership;
 
     /**
-     * A machine with nothing applied.
+     * Creates a state machine to which no entry has been applied.
      *
-     * @param shardId for messages
-     * @param epoch of the ownership, carried by answers about slots that are not owned
+     * @param shardId the ID of the shard
+     * @param epoch the ownership epoch, which is included in results for slots that the shard does not own
      * @param owned the slots of the shard
-     * @param store empty; passes to the machine, which closes it
-     * @param limits of what is remembered for retries until the log sets others; equal on all replicas
+     * @param store an empty store; the state machine takes ownership of it and closes it
+     * @param limits the session limits that apply until a log entry sets others; must be equal on all replicas
      */
     public ShardStateMachine(int shardId, long epoch, SlotRanges owned, ShardStore store, SessionLimits limits) {
         this.shardId = shardId;
@@ -81,7 +82,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         this.ownership = new OwnershipExecutor(this, meter, SplitHost.NONE);
     }
 
-    /** A machine for what the entry at {@code index} split off from {@code parent}, with the same host at first. */
+    /**
+     * Creates the state machine of the child that the entry at {@code index} split off from {@code parent}. The child
+     * starts with the parent's {@link SplitHost}.
+     */
     ShardStateMachine(ShardStateMachine parent, int shardId, AppliedState state, LoadMeter meter, long index) {
         this.shardId = shardId;
         this.meter = meter;
@@ -91,7 +95,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         this.ownership = new OwnershipExecutor(this, meter, parent.ownership.host());
     }
 
-    /** A machine over a new, empty store for its slots. */
+    /** Creates a state machine with a new, empty store for the given slots. */
     public static ShardStateMachine create(
             int shardId, long epoch, SlotRanges owned, StorageEngine engine, StorageOptions options) {
         ShardStore store = new ShardStore(engine, options, owned.first(), owned.last(), KeySlot::of);
@@ -99,25 +103,27 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Who takes what splits take away; before the first entry is applied. What is split off has the same host at first.
+     * Sets the host that receives the child shards of splits. Must be called before the first entry is applied. A child
+     * starts with the same host.
      */
     public void onSplit(SplitHost host) {
         ownership.onSplit(host);
     }
 
     /**
-     * Applies the entry at {@code index}, which is larger than that of every entry before; indexes whose entries are no
-     * commands are left out. For one thread.
+     * Applies the entry at {@code index}, which must be larger than every earlier index. The indexes of entries that
+     * are not commands may be skipped. Must be called on the apply thread.
      *
-     * @param envelope as {@link CommandCodec} encodes it; not kept
-     * @return the result, the same on every replica
-     * @throws RuntimeException whatever it is: the replica has failed and must not go on
+     * @param envelope the entry as encoded by {@link CommandCodec}; the array is not retained
+     * @return the result, which is the same on every replica
+     * @throws RuntimeException if the entry cannot be applied; after any exception, the replica has failed and must
+     *     stop
      */
     @Override
     public CommandResult apply(long index, byte[] envelope) {
         if (index <= appliedIndex.getPlain()) {
             throw new IllegalStateException(
-                    "shard " + shardId + ": entry " + index + " after entry " + appliedIndex.getPlain());
+                    "shard " + shardId + ": cannot apply entry " + index + " after entry " + appliedIndex.getPlain());
         }
         AppliedState present = state;
         try {
@@ -128,12 +134,12 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
             return result;
         } catch (RuntimeException | Error e) {
             present.store.fail(e);
-            state.store.fail(e); // it may have been replaced on the way
+            state.store.fail(e); // The command may have replaced the state before it failed.
             throw e;
         }
     }
 
-    /** The entry at {@code index} holds no command: only {@link #appliedIndex} moves. For the thread that applies. */
+    /** Advances {@link #appliedIndex} past an entry that is not a command. Must be called on the apply thread. */
     @Override
     public void skip(long index) {
         appliedIndex.setRelease(index);
@@ -174,14 +180,17 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
             return known;
         }
         CommandResult result = execute(present, index, now, command);
-        // A refusal for the slot changed nothing and is no outcome: the retry shall be decided anew.
+        // WrongShard means that nothing was changed. That result is not stored, so that a retry is evaluated again.
         if (!(result instanceof CommandResult.WrongShard)) {
             sessions.finish(envelope.sessionId(), envelope.sequence(), result);
         }
         return result;
     }
 
-    /** Another one than in any other shard: sessions go along with slots, and indexes of different logs are alike. */
+    /**
+     * Returns a session ID that is unique across shards. The log index alone is not unique, and sessions move between
+     * shards together with slots.
+     */
     private long sessionId(long index) {
         return index << SESSION_SHARD_BITS | (shardId & ((1 << SESSION_SHARD_BITS) - 1));
     }
@@ -195,32 +204,33 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         return present.executor.execute(command);
     }
 
-    /** Whether {@link #findEntriesToMove} has something to do. Any thread. */
+    /** Returns whether {@link #findEntriesToMove} has work to do. May be called from any thread. */
     public boolean hasEntriesToFind() {
         return state.store.hasEntriesToFind();
     }
 
     /**
-     * Finds the entries that splits left to be moved, of this shard and of what was split off. Until that is done none
-     * are moved, which costs memory. Any thread that may take its time: it takes about a microsecond for each.
+     * Finds the entries that must still be moved into separate buckets after a split, for both this shard and its
+     * children. No entry is moved before this search has finished, so a delay costs memory. Takes about a microsecond
+     * per entry, and may be called from any thread that is allowed to block.
      */
     public void findEntriesToMove() {
         state.store.findEntriesToMove();
     }
 
     /**
-     * Goes on with what splits left to be done. On the apply thread, when there is nothing better to do; otherwise each
-     * command does a piece.
+     * Moves some of the entries that a split left in shared buckets. Call this method on the apply thread when it is
+     * idle. On a busy shard, each command moves a few entries instead.
      *
-     * @param entries at most so many are moved, each of which takes a microsecond or two
-     * @return whether there is more
+     * @param entries the maximum number of entries to move; each takes one or two microseconds
+     * @return whether more entries remain
      */
     public boolean tidyUp(int entries) {
         return state.tidyUp(entries);
     }
 
     /**
-     * The state of a shard that was split off is safe without this shard's log. Any thread; idempotent.
+     * Records that a child shard can be recovered without this shard's log. May be called from any thread. Idempotent.
      *
      * @see SplitHost
      */
@@ -229,42 +239,48 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Shards that were split off and whose state can only be had from this shard's log. While there are any, no
-     * checkpoint of this shard may count that has their splits in it, and this replica's data must not be deleted. Any
-     * thread.
+     * Returns the child shards whose state can be recovered only from this shard's log. While there are any, a
+     * checkpoint of this shard that includes their splits must not take effect, and this replica's data must not be
+     * deleted. May be called from any thread.
      */
     public Set<Integer> unsafeChildren() {
         return ownership.unsafeChildren();
     }
 
     /**
-     * Holds the state as it is now, for a checkpoint. On the apply thread; takes microseconds. One capture at a time.
+     * Captures the current state for a checkpoint. Must be called on the apply thread, and takes microseconds. Only one
+     * capture can be open at a time.
      *
-     * @throws IllegalStateException if the one before is not closed
+     * @throws IllegalStateException if the previous capture has not been closed
      */
     public StateCapture beginCapture() {
         return beginCapture(captureBound);
     }
 
-    /** Whether a capture is going on, so that another cannot begin. On the apply thread. */
+    /** Returns whether a capture is open, which prevents another capture. Must be called on the apply thread. */
     public boolean isCapturing() {
         return state.isCapturing();
     }
 
-    /** Lets a capture fail that may be going on. On the apply thread, or when there is none any more. */
+    /**
+     * Fails the open capture, if there is one. Must be called on the apply thread, or after that thread has stopped.
+     */
     public void endCapture(String why) {
         state.endCapture(why);
     }
 
-    /** As {@link #beginCapture()}; the capture fails when it would hold more than {@code bound} of changed entries. */
+    /**
+     * Like {@link #beginCapture()}, but the capture fails if the modified entries that it must preserve exceed {@code
+     * bound}.
+     */
     public StateCapture beginCapture(CaptureBound bound) {
         return state.beginCapture(appliedIndex.getPlain(), bound);
     }
 
     /**
-     * Reads a state from a checkpoint, off the apply thread; changes nothing here.
+     * Reads a state from a checkpoint without changing this state machine. Must not be called on the apply thread.
      *
-     * @throws io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException if it is damaged
+     * @throws io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException if the checkpoint is damaged
      */
     public LoadedState load(CheckpointDirectory directory, CheckpointManifest manifest) throws IOException {
         try (StateLoad load = beginLoad(directory, manifest)) {
@@ -275,16 +291,17 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         }
     }
 
-    /** As {@link #load}, file by file. */
+    /** Like {@link #load}, but lets the caller load the files individually. */
     public StateLoad beginLoad(CheckpointDirectory directory, CheckpointManifest manifest) {
         return StateLoad.begin(directory, manifest, limits, state.store);
     }
 
     /**
-     * Takes a loaded state in place of the present one, on the apply thread. A query sees one or the other. The old one
-     * is freed on a thread of its own, once its readers have left; a capture of it fails.
+     * Replaces the current state with a loaded state. Must be called on the apply thread. A concurrent query sees
+     * either the old or the new state. A capture of the old state fails, and a separate thread frees the old state
+     * after its readers have finished.
      *
-     * @throws IllegalArgumentException if it is not ahead of what is applied
+     * @throws IllegalArgumentException if the loaded state is not ahead of the applied index
      */
     public void install(LoadedState loaded) {
         install(loaded, this::inBackground);
@@ -296,33 +313,32 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         thread.start();
     }
 
-    /** As {@link #install(LoadedState)}; frees the old state by way of {@code background}. */
+    /** Like {@link #install(LoadedState)}, but frees the old state on {@code background}. */
     public void install(LoadedState loaded, Executor background) {
         if (loaded.index() <= appliedIndex.getPlain()) {
-            throw new IllegalArgumentException("shard " + shardId + ": a state of entry " + loaded.index()
-                    + " in place of that of entry " + appliedIndex.getPlain());
+            throw new IllegalArgumentException("shard " + shardId + ": cannot install the state at index " + loaded.index() + " because the applied index is already " + appliedIndex.getPlain());
         }
         AppliedState old = state;
         old.system.waiters.wakeAll();
         state = loaded.take(meter);
-        // Only now may a read be answered that waits for an entry in it.
+        // Publish the index after the state, so that a read that waits for this index sees the new state.
         appliedIndex.setRelease(loaded.index());
-        String why = "the state was replaced by that of entry " + loaded.index();
+        String why = "the state was replaced by the checkpoint at index " + loaded.index();
         discard(old.store, why, background);
         if (old.given != null) {
             discard(old.given.store(), why, background);
         }
     }
 
-    /** The present state becomes another one; on the apply thread. */
+    /** Replaces the current state. Must be called on the apply thread. */
     void replaceState(AppliedState next) {
         state.system.waiters.wakeAll();
         state = next;
     }
 
     /**
-     * Frees a store that is in no state any more on a thread of its own, once its readers have left; a capture of it
-     * fails.
+     * Discards a store that no state uses. A capture of the store fails, and a separate thread frees the store after
+     * its readers have finished.
      */
     void discard(ShardStore store, String why) {
         discard(store, why, this::inBackground);
@@ -334,74 +350,79 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
             try {
                 store.close();
             } catch (RuntimeException e) {
-                LOG.warn("shard {}: a replaced state was not freed", shardId, e);
+                LOG.warn("shard {}: could not free a replaced state", shardId, e);
             }
         });
     }
 
-    /** The number of the shard. */
+    /** Returns the ID of the shard. */
     public int shardId() {
         return shardId;
     }
 
     /**
-     * Which slots a shard has.
+     * The slots that a shard owns.
      *
-     * @param epoch grows with every change of them
-     * @param slots what it serves
-     * @param given what it gave away and still has the entries of; null if there is nothing
+     * @param epoch the ownership epoch, which grows whenever the slots change
+     * @param slots the slots that the shard serves
+     * @param given the slots that the shard has handed over but whose entries it still stores, or null if there are
+     *     none
      */
     public record Ownership(
             long epoch, SlotRanges slots, @Nullable GivenSlots given) {}
 
-    /** What the shard owns now. Any thread. */
+    /** Returns the shard's current ownership. May be called from any thread. */
     public Ownership ownership() {
         AppliedState present = state;
         return new Ownership(present.epoch, present.owned, present.given == null ? null : present.given.slots());
     }
 
     /**
-     * Whether there is reason for a {@link Command.LimitSessions}: other limits are in force, or sessions are idle and
-     * nobody writes. On the apply thread.
+     * Returns whether the leader should propose a {@link Command.LimitSessions}. That is the case if different limits
+     * apply, or if idle sessions remain because no write has closed them. Must be called on the apply thread.
      */
     public boolean wantsLimits(SessionLimits limits, long nowMillis) {
         SessionTable sessions = state.sessions;
         return !limits.equals(sessions.limitsOfLog()) || sessions.hasIdle(nowMillis);
     }
 
-    /** About how many bytes of heap are taken by what is remembered for retries; on the apply thread. */
+    /**
+     * Returns the approximate heap size of the sessions and their results in bytes. Must be called on the apply thread.
+     */
     public long rememberedBytes() {
         return state.sessions.heapBytes() + state.sessions.payloadBytes();
     }
 
-    /** What is remembered of the sessions; on the apply thread, the rest by any. */
+    /** Captures the sessions. Must be called on the apply thread, but any thread may call the returned supplier. */
     public Supplier<List<Piece.Session>> sessions() {
         List<SessionStore.Captured> captured = state.sessions.capture();
         return () -> SessionTable.export(captured);
     }
 
     /**
-     * What the slots have that were given away in {@code epoch}. Any thread that may take its time.
+     * Reads the merge chunk of the slots that were handed over in {@code epoch}. May be called from any thread that is
+     * allowed to block.
      *
-     * @param sessions see {@link #sessions}
-     * @return null if there are none
+     * @param sessions the sessions to include; see {@link #sessions}
+     * @return the chunk, or null if the shard stores no slots that were handed over in that epoch
      */
     public @Nullable Piece readGiven(long epoch, List<Piece.Session> sessions) {
         AppliedState present = state;
         GivenPiece given = present.given;
-        // The time of now, not of then: sessions may have been closed since.
+        // Use the current log time rather than the time of the handover, because sessions may have been closed since.
         return given == null || given.slots().epoch() != epoch
                 ? null
                 : given.read(present.store.logTimeMillis(), sessions);
     }
 
     /**
-     * How far the first slots fit into a piece of about {@code bytes}. Any thread that may take its time.
+     * Determines how many of the shard's first slots fit into a merge chunk of about {@code bytes}. May be called from
+     * any thread that is allowed to block.
      *
-     * @param upTo the last slot to look at
-     * @param mostBytes of a slot that does not fit
-     * @return the last slot that fits, the one before the first if it alone has more than {@code mostBytes}; -1 if
-     *     nothing is owned
+     * @param upTo the last slot to consider
+     * @param mostBytes the size limit for a first slot that alone exceeds {@code bytes}
+     * @return the last slot that fits; the slot before the first slot if the first slot alone exceeds {@code
+     *     mostBytes}; or -1 if the shard owns no slots
      */
     public int measure(int upTo, long bytes, long mostBytes) {
         return read(present -> present.owned.isEmpty()
@@ -410,23 +431,25 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
                         present.store, present.owned.first(), Math.min(upTo, present.owned.last()), bytes, mostBytes));
     }
 
-    /** Entries up to here are applied. Any thread. */
+    /** Returns the index of the last applied entry. May be called from any thread. */
     public long appliedIndex() {
         return appliedIndex.getAcquire();
     }
 
-    /** The log's time in milliseconds since 1970. Any thread. */
+    /** Returns the log time in milliseconds since 1970. May be called from any thread. */
     @Override
     public long logTimeMillis() {
         return state.store.logTimeMillis();
     }
 
     /**
-     * Answers a linearizable read, once {@link #appliedIndex} has reached the read point. Any thread; scans and the
-     * queries for keys of a slot or at random take milliseconds and do not belong on an event loop.
+     * Answers a linearizable read. The caller must wait until {@link #appliedIndex} has reached the read index. May be
+     * called from any thread. Scans, listings of a slot's keys and random-key queries take milliseconds and must not
+     * run on an event loop.
      *
-     * @param readTimeMillis the clock of the leader that confirmed the read point, taken then
-     * @return {@link QueryResult.NeedsTime} if a key is expired at that time but not yet in the log
+     * @param readTimeMillis the leader's clock at the time when the leader confirmed the read index
+     * @return the result, which is {@link QueryResult.NeedsTime} if a key has expired by {@code readTimeMillis} but not
+     *     yet by the log time
      * @throws RuntimeException if the store is closed or the replica has failed
      */
     public QueryResult query(Query query, long readTimeMillis) {
@@ -435,53 +458,56 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
                 : present.queries.execute(query, readTimeMillis, true));
     }
 
-    /** For the apply thread, between two commands. */
+    /** Returns the state of watches, locks and transactions. Use it only on the apply thread, between commands. */
     public SystemState system() {
         return state.system;
     }
 
     /**
-     * Answers a read that need not be linearizable. As {@link #query}, but a key that is expired at {@code clockMillis}
-     * is simply absent.
+     * Answers a read that does not need to be linearizable. Unlike {@link #query}, this method reports a key that has
+     * expired by {@code clockMillis} as absent.
      *
-     * @param clockMillis the clock of whoever answers
+     * @param clockMillis the clock of the answering node
      */
     public QueryResult queryLocal(Query query, long clockMillis) {
         return read(present -> present.queries.execute(query, clockMillis, false));
     }
 
     /**
-     * Keys that are expired at {@code nowMillis}, for {@link Command.EvictExpired}. Any thread, not an event loop.
+     * Returns keys that have expired by {@code nowMillis}, for a {@link Command.EvictExpired}. May be called from any
+     * thread except an event loop.
      *
-     * @param limit at most so many
+     * @param limit the maximum number of keys
      */
     public List<byte[]> collectExpired(long nowMillis, int limit) {
         return read(present -> present.store.collectExpired(nowMillis, limit));
     }
 
-    /** What this replica has to do. Any thread. */
+    /** Returns the meter that measures this replica's load. May be called from any thread. */
     public LoadMeter meter() {
         return meter;
     }
 
-    /** How many keys there are, those expired but not yet removed included. Any thread. */
+    /** Returns the number of keys, including expired keys that are not removed yet. May be called from any thread. */
     public long size() {
         return state.store.size();
     }
 
-    /** Memory reserved outside the heap in bytes. Any thread. */
+    /** Returns the reserved off-heap memory in bytes. May be called from any thread. */
     public long offHeapBytes() {
         return read(present -> present.store.offHeapBytes());
     }
 
-    /** Reads one state: the new one if the old one is closed before the read got in. */
+    /**
+     * Runs a read against the current state, and retries if that state is replaced and closed before the read starts.
+     */
     private <T> T read(Function<AppliedState, T> read) {
         while (true) {
             AppliedState present = state;
             try {
                 return read.apply(present);
             } catch (SlotMovedException e) {
-                // The state that says so was there before, or is in a moment.
+                // The state with the new ownership is already published, or will be in a moment.
                 LOG.trace("shard {}: {}", shardId, e.getMessage());
                 Thread.onSpinWait();
             } catch (StorageException e) {
@@ -492,14 +518,14 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         }
     }
 
-    /** Returns the store. Threads other than the apply thread may only ask the store for its sizes. */
+    /** Returns the store. Threads other than the apply thread may only query the store's sizes. */
     public ShardStore store() {
         return state.store;
     }
 
     /**
-     * Frees the store; readers still inside get a moment, later ones an exception. Not beside {@link #apply}.
-     * Idempotent.
+     * Frees the store. Active readers get a short time to finish, and later readers get an exception. Must not run
+     * concurrently with {@link #apply}. Idempotent.
      */
     @Override
     public void close() {

@@ -6,21 +6,20 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts of what is done to each of some slots; they only grow. The thread that applies counts in arrays of its own
- * without a locked instruction; other threads have a few arrays between them, chosen by thread, so that two that read
- * the same slot seldom meet in a cache line. An array for others is made when one first needs it, which for most shards
- * is never.
+ * Monotonic read and write counters for a range of slots. The apply thread counts in its own arrays without atomic
+ * instructions. Other threads share a few striped arrays, selected by thread ID, so that two threads that read the same
+ * slot rarely contend for a cache line. A stripe is allocated on first use, which never happens for most shards.
  *
- * <p>A split takes thousands of counts along while callers wait, most likely in code that was never compiled: so they
- * are copied as blocks.
+ * <p>A split copies thousands of counters while callers wait, probably in code that the JIT has not compiled. The
+ * counters are therefore copied with bulk array copies.
  */
 final class SlotCounters {
 
-    /** As many as there are processors, but at most 8: beyond that threads meet seldom enough. */
+    /** The number of stripes, which follows the number of processors. With 8 stripes, contention is already rare. */
     private static final int STRIPES =
             Integer.highestOneBit(Math.min(8, Math.max(2, Runtime.getRuntime().availableProcessors())));
 
-    /** Bytes are counted behind the slots, a cache line away. */
+    /** The padding that puts the byte count one cache line after the per-slot counts. */
     private static final int GAP = 8;
 
     private static final VarHandle COUNT = MethodHandles.arrayElementVarHandle(long[].class);
@@ -38,16 +37,16 @@ final class SlotCounters {
         this.ownWrites = new long[size + GAP + 1];
     }
 
-    /** On the thread that applies. */
+    /** Counts reads on the apply thread. */
     void ownRead(int slot, int count, long bytes) {
         int at = slot - first;
-        if (at >= 0 && at < size) { // otherwise it went to another shard in this moment
+        if (at >= 0 && at < size) { // Otherwise the slot has just moved to another shard.
             add(ownReads, at, count);
             add(ownReads, size + GAP, bytes);
         }
     }
 
-    /** On the thread that applies. */
+    /** Counts writes on the apply thread. */
     void ownWrite(int slot, int count) {
         int at = slot - first;
         if (at >= 0 && at < size) {
@@ -55,17 +54,17 @@ final class SlotCounters {
         }
     }
 
-    /** On the thread that applies. */
+    /** Counts written bytes on the apply thread. */
     void ownWriteBytes(long bytes) {
         add(ownWrites, size + GAP, bytes);
     }
 
-    /** For the only writer: others see it soon, and whole. */
+    /** Adds to a counter that has a single writer. Other threads soon see the new value, and never see a torn value. */
     private static void add(long[] counts, int at, long more) {
         COUNT.setOpaque(counts, at, counts[at] + more);
     }
 
-    /** On any other thread. */
+    /** Counts reads on any thread other than the apply thread. */
     void otherRead(int slot, int count, long bytes) {
         int at = slot - first;
         if (at < 0 || at >= size) {
@@ -86,7 +85,7 @@ final class SlotCounters {
         return before == null ? made : before;
     }
 
-    /** Adds the counts of reads to {@code sums}, of which the last one gets the bytes. */
+    /** Adds the per-slot read counts to {@code sums}, and the byte count to the last element of {@code sums}. */
     void sumReads(long[] sums) {
         sum(ownReads, sums);
         for (int i = 0; i < STRIPES; i++) {
@@ -97,7 +96,7 @@ final class SlotCounters {
         }
     }
 
-    /** Adds the counts of writes to {@code sums}, of which the last one gets the bytes. */
+    /** Adds the per-slot write counts to {@code sums}, and the byte count to the last element of {@code sums}. */
     void sumWrites(long[] sums) {
         sum(ownWrites, sums);
     }
@@ -110,10 +109,10 @@ final class SlotCounters {
     }
 
     /**
-     * Counters for other slots, which go on from these where they are the same. What others count meanwhile is lost: it
-     * is a microsecond. On the thread that applies.
+     * Returns counters for another range of slots. Slots that are in both ranges keep their counts. Reads that other
+     * threads count during the copy, which takes about a microsecond, are lost. Must be called on the apply thread.
      *
-     * @param withBytes whether they go on from these with the bytes too, which are not known by slot
+     * @param withBytes whether to copy the byte counts too, which are not tracked per slot
      */
     SlotCounters covering(int otherFirst, int otherSize, boolean withBytes) {
         SlotCounters other = new SlotCounters(otherFirst, otherSize);

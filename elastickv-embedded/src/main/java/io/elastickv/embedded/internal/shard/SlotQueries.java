@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Answers {@link SlotQuery}s: those for entries of a map on any thread, the others on the apply thread. */
+/**
+ * Answers a {@link SlotQuery}. Queries for the entries of a map may run on any thread, and all other queries must run
+ * on the apply thread.
+ */
 final class SlotQueries {
     private static final byte[] NOTHING = {};
     private static final int PAGE_ENTRIES = 1_000;
@@ -26,7 +29,11 @@ final class SlotQueries {
 
     private SlotQueries() {}
 
-    /** @param version that of the last command applied */
+    /**
+     * Answers a query.
+     *
+     * @param version the version of the last applied command
+     */
     static QueryResult answer(AppliedState state, SlotQuery query, long version, long readTimeMillis) {
         long now = Math.max(readTimeMillis, state.store.logTimeMillis());
         if (!state.owned.contains(query.slot())) {

@@ -7,10 +7,10 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 
-/** A set of slots. Immutable. */
+/** An immutable set of slots. */
 public final class SlotRanges {
 
-    /** No slots: of a shard that gave all away. */
+    /** The empty set, for a shard that has handed over all its slots. */
     public static final SlotRanges NONE = new SlotRanges(List.of());
 
     private final List<SlotRange> ranges;
@@ -23,19 +23,19 @@ public final class SlotRanges {
         }
     }
 
-    /** The slots from {@code first} to {@code last}, both included. */
+    /** Returns the slots from {@code first} to {@code last}, inclusive. */
     public static SlotRanges of(int first, int last) {
         return of(List.of(new SlotRange(first, last)));
     }
 
     /**
-     * The slots of all {@code ranges}; adjacent ones are joined.
+     * Returns the union of {@code ranges}. Adjacent ranges are joined.
      *
-     * @throws IllegalArgumentException if there are none, or some overlap
+     * @throws IllegalArgumentException if the list is empty or if ranges overlap
      */
     public static SlotRanges of(List<SlotRange> ranges) {
         if (ranges.isEmpty()) {
-            throw new IllegalArgumentException("a shard without slots");
+            throw new IllegalArgumentException("at least one slot range is required");
         }
         List<SlotRange> sorted = new ArrayList<>(ranges);
         sorted.sort(Comparator.comparingInt(SlotRange::first));
@@ -54,35 +54,35 @@ public final class SlotRanges {
         return new SlotRanges(List.copyOf(joined));
     }
 
-    /** The ranges, in order, none adjacent to another. */
+    /** Returns the ranges in ascending order. No two ranges are adjacent. */
     public List<SlotRange> ranges() {
         return ranges;
     }
 
-    /** Whether there are none; then there is no first one and no last one. */
+    /** Returns whether the set is empty, in which case {@link #first} and {@link #last} must not be called. */
     public boolean isEmpty() {
         return ranges.isEmpty();
     }
 
-    /** The first slot. */
+    /** Returns the lowest slot. */
     public int first() {
         return ranges.get(0).first();
     }
 
-    /** The last slot. */
+    /** Returns the highest slot. */
     public int last() {
         return ranges.get(ranges.size() - 1).last();
     }
 
-    /** Whether {@code slot} is one of them. */
+    /** Returns whether the set contains {@code slot}. */
     public boolean contains(int slot) {
         return bits.get(slot);
     }
 
     /**
-     * Those below {@code slot}.
+     * Returns the slots below {@code slot}.
      *
-     * @throws IllegalArgumentException if there are none
+     * @throws IllegalArgumentException if the result would be empty
      */
     SlotRanges below(int slot) {
         return of(ranges.stream()
@@ -92,9 +92,9 @@ public final class SlotRanges {
     }
 
     /**
-     * Those from {@code slot} on.
+     * Returns the slots from {@code slot} on.
      *
-     * @throws IllegalArgumentException if there are none
+     * @throws IllegalArgumentException if the result would be empty
      */
     SlotRanges from(int slot) {
         return of(ranges.stream()
@@ -103,19 +103,19 @@ public final class SlotRanges {
                 .toList());
     }
 
-    /** With those up to {@code slot} too, which follow the last one. */
+    /** Returns this set extended from its highest slot up to and including {@code slot}. */
     SlotRanges upTo(int slot) {
         List<SlotRange> more = new ArrayList<>(ranges);
         more.add(new SlotRange(last() + 1, slot));
         return of(more);
     }
 
-    /** The first slot of the run of consecutive slots that {@code slot} is in. */
+    /** Returns the first slot of the contiguous range that contains {@code slot}. */
     int startOfRun(int slot) {
         return runOf(slot).first();
     }
 
-    /** The last slot of the run of consecutive slots that {@code slot} is in. */
+    /** Returns the last slot of the contiguous range that contains {@code slot}. */
     int endOfRun(int slot) {
         return runOf(slot).last();
     }

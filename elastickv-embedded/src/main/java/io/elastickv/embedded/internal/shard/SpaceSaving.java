@@ -7,32 +7,32 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The most frequent keys of a stream: Space-Saving (Metwally, Agrawal, El Abbadi, "Efficient Computation of Frequent
- * and Top-k Elements in Data Streams", ICDT 2005). It has a fixed number of counters; a key without one takes over the
- * smallest and inherits its count as its possible error, so a key's true count lies between {@code count - error} and
- * {@code count}.
+ * Finds the most frequent keys of a stream with the Space-Saving algorithm (Metwally, Agrawal, El Abbadi, "Efficient
+ * Computation of Frequent and Top-k Elements in Data Streams", ICDT 2005). The sketch has a fixed number of counters. A
+ * key without a counter takes over the smallest counter and inherits its count as the possible error. A key's true
+ * count therefore lies between {@code count - error} and {@code count}.
  *
- * <p>Counts fade, so that what is frequent now counts: all by the same factor, which keeps the bounds. A fast stream is
- * sampled. {@link #offer} is for any thread and never waits: who meets another one inside goes without being counted,
- * which is one more sample left out.
+ * <p>Counts decay, so that the sketch reflects recent traffic. All counts decay by the same factor, which preserves the
+ * bounds. A fast stream is sampled. {@link #offer} may be called from any thread and never blocks: if another thread is
+ * using the sketch, the key is skipped like an unsampled key.
  */
 final class SpaceSaving {
 
-    /** A key with at least a 32nd of the stream has a counter. */
+    /** Every key that makes up at least 1/32 of the stream has a counter. */
     private static final int COUNTERS = 32;
-    /** Below this there is nothing to be said. */
-    private static final double LEAST_TOTAL = 20;
-    /** What is worth being reported, as a part of the stream. */
-    private static final double LEAST_SHARE = 0.05;
-    /** About so many of a stream's elements per second are counted: enough for shares within some percent. */
+    /** The minimum number of samples for reporting any key. */
+    private static final double MIN_TOTAL = 20;
+    /** The minimum share of the stream that a key needs in order to be reported. */
+    private static final double MIN_SHARE = 0.05;
+    /** The target sampling rate, which is enough to estimate shares to within a few percent. */
     private static final double SAMPLES_PER_SECOND = 2_000;
 
     private static final int MAX_STRIDE = 1 << 10;
 
-    /** A key and the part of the stream that it has at least. */
+    /** A key and a lower bound for its share of the stream. */
     record Share(byte[] key, double share) {}
 
-    /** 1 while somebody is inside; what follows is only for him. */
+    /** A spin lock that is 1 while held. It guards the counters below. */
     private final AtomicInteger busy = new AtomicInteger();
 
     private final byte[][] keys = new byte[COUNTERS][];
@@ -42,10 +42,10 @@ final class SpaceSaving {
     private int used;
     private double total;
 
-    /** One of so many, a power of two, less one; read by {@link #offer} without more ado. */
+    /** The sampling stride, which is a power of two, minus one. {@link #offer} reads this field without the lock. */
     private volatile int sampleMask;
 
-    /** Counts {@code key}, which must not change any more. */
+    /** Counts {@code key}. The caller must not modify the array afterwards. */
     void offer(byte[] key) {
         int mask = sampleMask;
         if (mask != 0 && (ThreadLocalRandom.current().nextInt() & mask) != 0) {
@@ -81,14 +81,14 @@ final class SpaceSaving {
         keys[at] = key;
     }
 
-    /** The keys that stand out, the most frequent first. */
+    /** Returns the frequent keys, most frequent first. */
     List<Share> top() {
         enter();
         try {
             List<Share> top = new ArrayList<>();
-            for (int i = 0; i < used && total >= LEAST_TOTAL; i++) {
+            for (int i = 0; i < used && total >= MIN_TOTAL; i++) {
                 double share = (counts[i] - errors[i]) / total;
-                if (share >= LEAST_SHARE) {
+                if (share >= MIN_SHARE) {
                     top.add(new Share(keys[i], share));
                 }
             }
@@ -99,7 +99,7 @@ final class SpaceSaving {
         }
     }
 
-    /** Lets all counts fade to this part of what they are. */
+    /** Multiplies all counts by {@code factor}. */
     void fade(double factor) {
         enter();
         try {
@@ -113,7 +113,7 @@ final class SpaceSaving {
         }
     }
 
-    /** The stream has about so many elements per second: samples accordingly. */
+    /** Adjusts the sampling stride to a stream of about {@code perSecond} keys per second. */
     void expect(double perSecond) {
         int stride = 1;
         while (stride < MAX_STRIDE && perSecond / stride > SAMPLES_PER_SECOND) {
@@ -122,7 +122,7 @@ final class SpaceSaving {
         sampleMask = stride - 1;
     }
 
-    /** Whoever is inside leaves within a microsecond. */
+    /** Acquires the lock. Spinning is acceptable because the lock is held for less than a microsecond. */
     private void enter() {
         while (!busy.compareAndSet(0, 1)) {
             Thread.onSpinWait();

@@ -3,45 +3,44 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 
 /**
- * Makes a replica of what a split took from a shard. What it has to do, in which order, and what becomes of a crash in
- * between, is in docs/adr/0013-splits-in-the-parents-log.md.
+ * Creates the child replica when a shard splits. The required steps, their order and the recovery from a crash between
+ * them are described in docs/adr/0013-splits-in-the-parents-log.md.
  */
 @FunctionalInterface
 public interface SplitHost {
 
-    /** A host that knows of no splits: such an entry of the log is fatal for the replica. */
+    /** A host that does not support splits. Applying a split with this host fails the replica. */
     SplitHost NONE = (parent, split, child) -> {
         child.close();
         throw new IllegalStateException(
-                "shard " + split.newShard() + " was split off, and nothing here makes a replica of it");
+                "shard " + split.newShard() + " was split off, but no SplitHost is set to create its replica");
     };
 
     /**
-     * Takes over the state of a shard that was split off. Called on the thread that applies the parent's log, within
-     * the apply of the split's entry, be it live or in a replay; must not block. An exception is fatal for the parent's
-     * replica.
+     * Takes over the state of a child shard. Called on the parent's apply thread while the split entry is applied,
+     * including during a replay of the log. Must not block. An exception fails the parent's replica.
      *
-     * <p>The child's {@link ShardStateMachine#appliedIndex} is the index of the split in the parent's log: its own log
-     * begins behind that, with the term {@link #FIRST_TERM}. So versions and session ids go on growing where the
-     * parent's were. From the return of this call on, the child may be applied to by another thread that learns of it
-     * in an orderly way; it is the host's, which closes it.
+     * <p>The child's {@link ShardStateMachine#appliedIndex} is the index of the split in the parent's log. The child's
+     * own log starts after that index, with the term {@link #FIRST_TERM}, so versions and session IDs continue to grow
+     * from the parent's values. After this method returns, another thread may apply entries to the child, provided that
+     * the child is safely published to that thread. The host owns the child and must close it.
      *
-     * <p>Once the child's state is safe without the parent's log - its first checkpoint is durable, or there is no
-     * replica of it here, or not any more - the host says so to {@code parent} with
-     * {@link ShardStateMachine#childIsSafe}.
+     * <p>The host must call {@link ShardStateMachine#childIsSafe} on {@code parent} once the child does not depend on
+     * the parent's log. That is the case when the child's first checkpoint is durable, or when this node has no replica
+     * of the child.
      *
-     * @param parent has the left part only from now on
-     * @param split what the log says: the new shard's id, epoch and members
-     * @param child has the right part
+     * @param parent the parent, which keeps the slots below the split point
+     * @param split the split command, with the child's ID, epoch and members
+     * @param child the child, which owns the slots from the split point on
      */
     void split(ShardStateMachine parent, OwnershipCommand.SplitShard split, ShardStateMachine child);
 
     /**
-     * The shard gave slots away, or took some in. On the thread that applies, in a replay too; must neither block nor
-     * throw.
+     * Notifies the host that the shard's slots or epoch have changed other than by a split. Called on the apply thread,
+     * including during a replay. Must not block or throw.
      */
     default void ownerChanged(ShardStateMachine shard) {}
 
-    /** The term of the entry before the first one of the log of a shard that was split off. */
+    /** The term of the position just before the first entry of a child's log. */
     long FIRST_TERM = 1;
 }

@@ -10,8 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a shard as it was when the capture began. The apply thread goes on and keeps what it changes until it is
- * written; if that becomes too much, or the state is replaced, the capture fails and everything is freed.
+ * A copy-on-write view of a shard's state as of the start of the capture. The apply thread continues, and preserves the
+ * old version of each entry that it modifies until that entry has been written. If the preserved entries grow too large
+ * or the state is replaced, the capture fails and its memory is freed.
  */
 public final class StateCapture implements CheckpointSource, AutoCloseable {
 
@@ -26,11 +27,11 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
     private final List<Part> parts = new ArrayList<>();
 
     /**
-     * A capture.
+     * Creates a capture.
      *
-     * @param limits of the sessions that the log has set; null if it has not
-     * @param arriving what is being taken in
-     * @param givenStore of the slots {@code given}; null if there are none
+     * @param limits the session limits that a log entry has set, or null if none has
+     * @param arriving the buffered parts of a merge chunk
+     * @param givenStore the capture of the slots in {@code given}, or null if no slots were handed over
      */
     StateCapture(
             long index,
@@ -87,7 +88,10 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
         return store.keys() + (givenStore == null ? 0 : givenStore.keys());
     }
 
-    /** The sessions first: they are few, and then held no longer. */
+    /**
+     * Returns the parts. The sessions come first because they are small and can be released as soon as they are
+     * written.
+     */
     @Override
     public List<Part> parts() {
         return parts;
@@ -121,12 +125,14 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
         }
     }
 
-    /** The bytes held for entries that were changed meanwhile. Any thread. */
+    /** Returns the size of the preserved versions of modified entries in bytes. May be called from any thread. */
     public long heldBytes() {
         return store.heldBytes() + (givenStore == null ? 0 : givenStore.heldBytes());
     }
 
-    /** Ends the capture. Any thread; idempotent. The apply thread frees the rest when it comes by. */
+    /**
+     * Ends the capture. The apply thread frees the remaining memory later. May be called from any thread. Idempotent.
+     */
     @Override
     public void close() {
         store.close();

@@ -13,14 +13,14 @@ import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** A state being read from a checkpoint. Different files may be loaded by different threads at the same time. */
+/** Reads a shard's state from a checkpoint. Different threads may load different files concurrently. */
 public final class StateLoad implements AutoCloseable {
 
     private final CheckpointDirectory directory;
     private final CheckpointManifest manifest;
     private final SessionLimits limits;
     private final StoreLoader store;
-    /** Of what was given away; null if nothing was. */
+    /** The loader for the slots that were handed to another shard, or null if there are none. */
     private final @Nullable StoreLoader given;
 
     private final AtomicInteger loaded = new AtomicInteger();
@@ -40,10 +40,10 @@ public final class StateLoad implements AutoCloseable {
     }
 
     /**
-     * Begins to read the state of {@code manifest}.
+     * Starts to read the checkpoint that {@code manifest} describes.
      *
-     * @param limits of what is remembered for retries, if the log has set none
-     * @param like any store of the shard: those that are loaded keep their entries as it does
+     * @param limits the session limits that apply if no log entry has set any
+     * @param like any store of the shard; the loaded stores use the same storage engine and options
      */
     static StateLoad begin(
             CheckpointDirectory directory, CheckpointManifest manifest, SessionLimits limits, ShardStore like) {
@@ -58,16 +58,16 @@ public final class StateLoad implements AutoCloseable {
         return new StateLoad(directory, manifest, limits, kept, away);
     }
 
-    /** How many files there are. */
+    /** Returns the number of files in the checkpoint. */
     public int fileCount() {
         return manifest.files().size();
     }
 
     /**
-     * Loads one of them, from 0 on, each once.
+     * Loads the file with the given zero-based number. Each file must be loaded exactly once.
      *
-     * @throws io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException if it is damaged; the load
-     *     is to be closed then
+     * @throws io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException if the file is damaged, in
+     *     which case the caller must close this load
      */
     public void loadFile(int file) throws IOException {
         CheckpointFile described = manifest.files().get(file);
@@ -75,7 +75,9 @@ public final class StateLoad implements AutoCloseable {
         loaded.incrementAndGet();
     }
 
-    /** No file has slots of both: each is of a bucket of one of the two stores. */
+    /**
+     * Returns the loader for a file. Each file holds one bucket of one store, so no file mixes owned and given slots.
+     */
     private StoreLoader loaderOf(CheckpointFile file) {
         GivenSlots away = manifest.given();
         return given != null
@@ -85,17 +87,17 @@ public final class StateLoad implements AutoCloseable {
                 : store;
     }
 
-    /** The state, once all files are loaded; it is the caller's. */
+    /** Returns the loaded state, which the caller then owns. All files must have been loaded. */
     public LoadedState finish() {
         SessionsPart.Contents contents = remembered;
         if (loaded.get() != fileCount() || contents == null) {
-            throw new IllegalStateException(loaded.get() + " of " + fileCount() + " files are loaded");
+            throw new IllegalStateException("only " + loaded.get() + " of " + fileCount() + " files are loaded");
         }
         ShardStore away = given == null ? null : given.finish(manifest);
         return new LoadedState(manifest, store.finish(manifest), away, contents);
     }
 
-    /** Frees what was loaded, unless it is finished. Idempotent; no file may be loading. */
+    /** Frees the loaded data unless {@link #finish} was called. Must not run while a file is loading. Idempotent. */
     @Override
     public void close() {
         store.close();

@@ -14,8 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the commands of watches, locks and transactions, and lets the others pass unless a transaction is in their
- * way.
+ * Applies the commands of watches, locks and transactions. Data commands are passed to the {@link CommandExecutor}
+ * unless a transaction blocks them.
  */
 final class SystemExecutor {
     private static final CommandResult DONE = new CommandResult.Done();

@@ -6,38 +6,41 @@ import java.util.LinkedHashMap;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 
-/** Which results carry values, of all sessions of a table, in the order of the log. Not thread-safe. */
+/** An index of the results that carry values, across all sessions of a table, in log order. Not thread-safe. */
 final class ValueResults {
 
     private record Key(long sessionId, long sequence) {}
 
     /**
-     * One of them.
+     * A reference to a result that carries values.
      *
-     * @param session whose it is
-     * @param sequence of the command
-     * @param bytes its size
+     * @param session the session that holds the result
+     * @param sequence the sequence number of the command
+     * @param bytes the size of the result
      */
     record Value(Session session, long sequence, int bytes) {}
 
     private final LinkedHashMap<Key, Value> values = new LinkedHashMap<>();
     private long bytes;
-    /** Numbers them. */
+    /** The last order number that was assigned. */
     private long last;
 
-    /** Adds the next one; returns its number. */
+    /** Appends a result and returns its order number. */
     long add(Session session, long sequence, int size) {
         restore(session, sequence, size);
         return ++last;
     }
 
-    /** Adds one that has its number; they come in the order of these, and then {@link #restoreLast}. */
+    /**
+     * Appends a result that already has an order number. Results must be restored in the order of their numbers,
+     * followed by a call to {@link #restoreLast}.
+     */
     void restore(Session session, long sequence, int size) {
         values.put(new Key(session.id, sequence), new Value(session, sequence, size));
         bytes += size;
     }
 
-    /** The last number that was given. */
+    /** Sets the last order number that was assigned. */
     void restoreLast(long number) {
         last = number;
     }
@@ -47,7 +50,7 @@ final class ValueResults {
         bytes -= removed == null ? 0 : removed.bytes();
     }
 
-    /** Removes the eldest; there is one. */
+    /** Removes and returns the oldest result. The index must not be empty. */
     Value removeEldest() {
         Iterator<Value> iterator = values.values().iterator();
         Value eldest = iterator.next();
@@ -56,7 +59,7 @@ final class ValueResults {
         return eldest;
     }
 
-    /** Gives each another size, and keeps the order. */
+    /** Recomputes the size of each result without changing the order. */
     void resize(ToIntFunction<Value> size) {
         bytes = 0;
         values.replaceAll((key, value) -> new Value(value.session(), value.sequence(), size.applyAsInt(value)));
@@ -75,7 +78,7 @@ final class ValueResults {
         return last;
     }
 
-    /** Shows all, the eldest first. */
+    /** Visits all results, oldest first. */
     void forEach(Consumer<Value> visitor) {
         values.values().forEach(visitor);
     }

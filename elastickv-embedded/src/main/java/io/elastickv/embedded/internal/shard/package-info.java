@@ -1,8 +1,9 @@
 /**
- * The deterministic state machine of a shard: what its log's entries do to its storage, exactly once, and how it is
- * read.
+ * The deterministic state machine of a shard. It applies each command in the log to the shard's storage exactly once,
+ * and it answers queries.
  *
- * <p>Large because commands, sessions and meters all change in the one step that applies an entry.
+ * <p>Large because the data, the client sessions and the load meters all change in the single step that applies an
+ * entry.
  */
 @NullMarked
 package io.elastickv.embedded.internal.shard;

@@ -397,7 +397,7 @@ class CheckpointTest {
             CheckpointWrite write = other.startWrite(capture, 1, NOBODY);
             write.step();
             behind.machine.install(behind.machine.load(directory, manifest), Runnable::run);
-            assertThat(capture.failure()).contains("replaced by that of entry 50");
+            assertThat(capture.failure()).contains("replaced by the checkpoint at index 50");
             assertThatThrownBy(write::step).isInstanceOf(CaptureFailedException.class);
             write.abandon();
             // The next one is of the new state, and need not wait for anything.
