@@ -101,7 +101,8 @@ final class BackupContents {
         unfinished.values().forEach(write -> finish(write, visitor));
         if (!again.equals(info)) {
             throw new InvalidRequestException(
-                    InvalidRequestException.Reason.DAMAGED, "file " + file + ": the file changed while it was being read");
+                    InvalidRequestException.Reason.DAMAGED,
+                    "file " + file + ": the file changed while it was being read");
         }
     }
 

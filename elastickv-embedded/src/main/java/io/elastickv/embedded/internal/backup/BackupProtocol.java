@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
  * text | reason text}, where a text is a length in bytes (u16) followed by UTF-8.
  *
  * <ul>
- * <li><i>prepare</i> checks that the replica is the leader and can reach a majority. The response has the same layout
- * as for <i>freeze</i>.
- * <li><i>freeze</i> pauses the shard's writes and captures its state. The argument is the freeze timeout in
- * milliseconds. The response is {@code term i64 | index i64 | log time i64 | range count u16}, followed by {@code first
- * u16 | last u16} for each slot range.
- * <li><i>release</i> resumes writes and keeps the captured state. The request is granted only if the replica stayed
- * frozen and remained the leader. The response has the same layout as for <i>freeze</i>.
- * <li><i>fetch</i> reads blocks. The argument is the number of the first block. The response is {@code complete u8 |
- * total blocks i64 | total entries i64 | count i32}, followed by {@code entries i32 | CRC i32 | length i32 | payload}
- * for each block. The totals are final only if {@code complete} is 1.
- * <li><i>end</i> discards the captured state. The response is empty.
+ *   <li><i>prepare</i> checks that the replica is the leader and can reach a majority. The response has the same layout
+ *       as for <i>freeze</i>.
+ *   <li><i>freeze</i> pauses the shard's writes and captures its state. The argument is the freeze timeout in
+ *       milliseconds. The response is {@code term i64 | index i64 | log time i64 | range count u16}, followed by
+ *       {@code first u16 | last u16} for each slot range.
+ *   <li><i>release</i> resumes writes and keeps the captured state. The request is granted only if the replica stayed
+ *       frozen and remained the leader. The response has the same layout as for <i>freeze</i>.
+ *   <li><i>fetch</i> reads blocks. The argument is the number of the first block. The response is {@code complete u8 |
+ *       total blocks i64 | total entries i64 | count i32}, followed by {@code entries i32 | CRC i32 | length i32 |
+ *       payload} for each block. The totals are final only if {@code complete} is 1.
+ *   <li><i>end</i> discards the captured state. The response is empty.
  * </ul>
  */
 final class BackupProtocol {

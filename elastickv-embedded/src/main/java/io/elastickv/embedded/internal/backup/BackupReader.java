@@ -125,8 +125,9 @@ final class BackupReader implements AutoCloseable {
         if (version != BackupFormat.VERSION || flags != 0) {
             throw new InvalidRequestException(
                     Reason.UNSUPPORTED,
-                    "file " + path + ": has format version " + version + " (flags " + flags + "), but this library supports version "
-                            + BackupFormat.VERSION + "; use the library version that wrote the file, or a newer one");
+                    "file " + path + ": has format version " + version + " (flags " + flags
+                            + "), but this library supports version " + BackupFormat.VERSION
+                            + "; use the library version that wrote the file, or a newer one");
         }
         Header header = BackupFormat.header(bytes);
         if (header.shards() < 1 || header.shards() > KeySlot.COUNT) {
@@ -163,8 +164,8 @@ final class BackupReader implements AutoCloseable {
                 || block.entries() < 0) {
             throw damaged(
                     at,
-                    "block " + number + " has an invalid header: type " + block.type() + " with " + block.entries() + " entries in "
-                            + block.payloadBytes() + " bytes");
+                    "block " + number + " has an invalid header: type " + block.type() + " with " + block.entries()
+                            + " entries in " + block.payloadBytes() + " bytes");
         }
         if (block.payloadBytes() > size - position) {
             throw damaged(size, "the file is truncated inside block " + number);
@@ -195,8 +196,8 @@ final class BackupReader implements AutoCloseable {
         if (claimedEntries != entries || claimedBytes != payloadBytes || !seen.containsAll(counts.keySet())) {
             throw damaged(
                     at,
-                    "there are " + entries + " entries in " + payloadBytes + " bytes, but the end block lists " + claimedEntries
-                            + " in " + claimedBytes);
+                    "there are " + entries + " entries in " + payloadBytes + " bytes, but the end block lists "
+                            + claimedEntries + " in " + claimedBytes);
         }
         if (position != size) {
             throw damaged(position, (size - position) + " extra bytes follow the end of the backup");
@@ -208,7 +209,8 @@ final class BackupReader implements AutoCloseable {
         ByteBuffer bytes = readBytes(length);
         if (BackupFormat.crc(crc, bytes, 0, length) != expectedCrc) {
             throw damaged(
-                    at, what + " does not match its checksum: the damage is in the " + length + " bytes from this offset");
+                    at,
+                    what + " does not match its checksum: the damage is in the " + length + " bytes from this offset");
         }
         return bytes;
     }

@@ -162,7 +162,10 @@ public final class BackupService implements Backups, AutoCloseable {
                 Files.deleteIfExists(file.getParent());
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot use the temporary file that a consistent scan" + " needs; set java.io.tmpdir to a writable directory", e);
+            throw new UncheckedIOException(
+                    "cannot use the temporary file that a consistent scan"
+                            + " needs; set java.io.tmpdir to a writable directory",
+                    e);
         }
     }
 

@@ -128,7 +128,9 @@ final class Exporter {
             Fetched fetched = outcome.value();
             if (fetched == null) {
                 boolean silent = outcome.refusal() == null;
-                if (!silent || nowNanos - lastResponseNanos > silenceLimitNanos(lastResponseNanos) || nowNanos - deadlineNanos >= 0) {
+                if (!silent
+                        || nowNanos - lastResponseNanos > silenceLimitNanos(lastResponseNanos)
+                        || nowNanos - deadlineNanos >= 0) {
                     throw new ExportFailedException("shard " + part.shard() + ": " + outcome.problem());
                 }
                 pause.millis(PAUSE_MILLIS * 10);

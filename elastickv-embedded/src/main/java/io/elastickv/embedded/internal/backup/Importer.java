@@ -115,14 +115,16 @@ final class Importer {
         return new ImportResult(info, writes.entriesDone() - writes.expired(), writes.expired());
     }
 
-    private static RuntimeException partialImportFailure(Path file, BackupInfo info, RepeatedWrites writes, RuntimeException cause) {
+    private static RuntimeException partialImportFailure(
+            Path file, BackupInfo info, RepeatedWrites writes, RuntimeException cause) {
         writes.stop();
         if (!writes.mayHaveWritten()) {
             return cause;
         }
         return new OutcomeUnknownException(
                 "import of " + file + ": " + writes.entriesDone() + " of " + info.entries()
-                        + " keys were written, and more may have been; repeat the import with OVER_EXISTING. " + cause.getMessage(),
+                        + " keys were written, and more may have been; repeat the import with OVER_EXISTING. "
+                        + cause.getMessage(),
                 cause);
     }
 
@@ -135,7 +137,8 @@ final class Importer {
             if (!page.keys().isEmpty()) {
                 throw new InvalidRequestException(
                         InvalidRequestException.Reason.NOT_EMPTY,
-                        "the cluster has keys already; import into an empty" + " cluster, or use OVER_EXISTING to replace existing keys");
+                        "the cluster has keys already; import into an empty"
+                                + " cluster, or use OVER_EXISTING to replace existing keys");
             }
             cursor = page.next();
         } while (!cursor.isStart());

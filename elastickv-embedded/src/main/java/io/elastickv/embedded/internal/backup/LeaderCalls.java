@@ -52,7 +52,8 @@ final class LeaderCalls {
                             ? new Outcome<>(decode.apply(answer), null, "")
                             : new Outcome<>(null, refusal, "node " + node + ": " + refusal.reason());
                 } catch (MalformedMessageException e) {
-                    outcome = new Outcome<>(null, null, "node " + node + " sent an invalid response: " + e.getMessage());
+                    outcome =
+                            new Outcome<>(null, null, "node " + node + " sent an invalid response: " + e.getMessage());
                 }
                 future.complete(outcome);
             }

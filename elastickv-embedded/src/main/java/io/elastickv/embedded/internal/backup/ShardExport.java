@@ -41,7 +41,8 @@ final class ShardExport {
     }
 
     /** The directory for spool files, the thread that writes them, and the disk space that they must leave free. */
-    record SpoolContext(NodeFiles files, Path directory, Executor writer, LongSupplier usableBytes, long reserveBytes) {}
+    record SpoolContext(
+            NodeFiles files, Path directory, Executor writer, LongSupplier usableBytes, long reserveBytes) {}
 
     private final String name;
     private final ExportableShard shard;

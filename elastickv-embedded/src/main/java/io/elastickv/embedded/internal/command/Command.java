@@ -81,8 +81,8 @@ public sealed interface Command extends Encodable {
 
     /**
      * Adds to the decimal integer that a key stores. An absent key counts as 0, and the key's expiry is unchanged. The
-     * result is {@link CommandResult.Incremented}, {@link CommandResult.NotAnInteger} or {@link
-     * CommandResult.Overflow}.
+     * result is {@link CommandResult.Incremented}, {@link CommandResult.NotAnInteger} or
+     * {@link CommandResult.Overflow}.
      *
      * @param delta the amount to add
      */
@@ -140,8 +140,8 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Changes the expiry of a key without changing its version. {@link ExpiryChange#NEVER} with {@link
-     * ExpiryRule#IF_ANY} implements "persist". The result is {@link CommandResult.Expired}.
+     * Changes the expiry of a key without changing its version. {@link ExpiryChange#NEVER} with
+     * {@link ExpiryRule#IF_ANY} implements "persist". The result is {@link CommandResult.Expired}.
      *
      * @param expiry the new expiry; a time in the past deletes the key
      * @param rule the condition under which the change takes effect
@@ -181,7 +181,8 @@ public sealed interface Command extends Encodable {
         /** Validates the number and the lengths of the keys and values. */
         public PutAll {
             if (keys.size() != values.size()) {
-                throw new IllegalArgumentException("there are " + keys.size() + " keys but " + values.size() + " values");
+                throw new IllegalArgumentException(
+                        "there are " + keys.size() + " keys but " + values.size() + " values");
             }
             keys.forEach(CommandLimits::checkKey);
             values.forEach(CommandLimits::checkValue);
@@ -232,8 +233,8 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Runs a sequence of steps on keys of one slot if all requirements are met. The result is {@link
-     * CommandResult.BatchDone}.
+     * Runs a sequence of steps on keys of one slot if all requirements are met. The result is
+     * {@link CommandResult.BatchDone}.
      *
      * @param requirements the conditions that are checked before the first step
      * @param steps the steps, in execution order
@@ -300,7 +301,8 @@ public sealed interface Command extends Encodable {
         private byte[] ownerBytes() {
             byte[] bytes = owner.getBytes(UTF_8);
             if (bytes.length > CommandLimits.MAX_OWNER_BYTES) {
-                throw new IllegalArgumentException("the name of the session owner is too long (" + bytes.length + " bytes)");
+                throw new IllegalArgumentException(
+                        "the name of the session owner is too long (" + bytes.length + " bytes)");
             }
             return bytes;
         }

@@ -16,8 +16,8 @@ public record Envelope(
 
     public Envelope {
         if (sessionId < 0 || openedMillis < 0 || sequence < 0 || ackedBelow < 0 || ackedBelow > sequence) {
-            throw new IllegalArgumentException("invalid envelope: session = " + sessionId + ", opened at = " + openedMillis + ", sequence = "
-                    + sequence + ", acknowledged below = " + ackedBelow);
+            throw new IllegalArgumentException("invalid envelope: session = " + sessionId + ", opened at = "
+                    + openedMillis + ", sequence = " + sequence + ", acknowledged below = " + ackedBelow);
         }
     }
 

@@ -25,10 +25,12 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         /** Validates the slot, the shard ID and the length of the configuration. */
         public SplitShard {
             if (firstSlot < 1 || firstSlot >= ScanPosition.SLOTS || newShard < 0) {
-                throw new IllegalArgumentException("invalid split: firstSlot = " + firstSlot + ", newShard = " + newShard);
+                throw new IllegalArgumentException(
+                        "invalid split: firstSlot = " + firstSlot + ", newShard = " + newShard);
             }
             if (configuration.length > CommandLimits.MAX_CONFIGURATION_BYTES) {
-                throw new IllegalArgumentException("the configuration is too large (" + configuration.length + " bytes)");
+                throw new IllegalArgumentException(
+                        "the configuration is too large (" + configuration.length + " bytes)");
             }
         }
 
@@ -59,10 +61,10 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * Hands slots over to another shard. This shard stops serving the slots, but keeps their entries until {@link
-     * DropSlots}. The result is {@link CommandResult.Done}, even for a repeated command. The result is {@link
-     * CommandResult.WrongShard} if the epoch is not the expected one, if the slots are not the shard's lowest slots, or
-     * if the shard still keeps the entries of an earlier handover.
+     * Hands slots over to another shard. This shard stops serving the slots, but keeps their entries until
+     * {@link DropSlots}. The result is {@link CommandResult.Done}, even for a repeated command. The result is
+     * {@link CommandResult.WrongShard} if the epoch is not the expected one, if the slots are not the shard's lowest
+     * slots, or if the shard still keeps the entries of an earlier handover.
      *
      * @param expectedEpoch the shard's epoch before the handover
      * @param epoch the shard's epoch after the handover
@@ -97,9 +99,9 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * Takes over slots that another shard has handed over, and starts to serve them. The result is {@link
-     * CommandResult.Done}, even for a repeated command. The result is {@link CommandResult.WrongShard} if this shard's
-     * epoch is not lower than {@code epoch}, or if the slots do not directly follow this shard's slots.
+     * Takes over slots that another shard has handed over, and starts to serve them. The result is
+     * {@link CommandResult.Done}, even for a repeated command. The result is {@link CommandResult.WrongShard} if this
+     * shard's epoch is not lower than {@code epoch}, or if the slots do not directly follow this shard's slots.
      *
      * @param from the shard that handed over the slots
      * @param epoch the epoch of the {@link GiveSlots} command, which becomes this shard's epoch
@@ -195,8 +197,8 @@ public sealed interface OwnershipCommand extends Command.OnShard {
 
     /**
      * Raises the shard's epoch without changing its slots. Afterwards, a {@link SplitShard} or {@link GiveSlots} that
-     * expects the old epoch cannot take effect. The result is {@link CommandResult.Done}, or {@link
-     * CommandResult.WrongShard} if the shard's epoch is not the expected one.
+     * expects the old epoch cannot take effect. The result is {@link CommandResult.Done}, or
+     * {@link CommandResult.WrongShard} if the shard's epoch is not the expected one.
      *
      * @param expectedEpoch the shard's epoch before the command
      * @param epoch the shard's epoch after the command

@@ -69,8 +69,8 @@ public sealed interface Query extends Encodable {
     }
 
     /**
-     * Reads keys in scan order, at most up to the end of the shard's contiguous range of slots. The result is {@link
-     * QueryResult.Page}.
+     * Reads keys in scan order, at most up to the end of the shard's contiguous range of slots. The result is
+     * {@link QueryResult.Page}.
      *
      * @param cursor an encoded {@link ScanPosition} in a slot of this shard, including the scan's ID
      * @param limit the approximate number of keys to return; at least 1
@@ -95,8 +95,8 @@ public sealed interface Query extends Encodable {
     }
 
     /**
-     * Counts the keys of the shard, including expired keys that are not removed yet. The result is {@link
-     * QueryResult.Count}.
+     * Counts the keys of the shard, including expired keys that are not removed yet. The result is
+     * {@link QueryResult.Count}.
      */
     record Size() implements Query {
         @Override
@@ -106,8 +106,8 @@ public sealed interface Query extends Encodable {
     }
 
     /**
-     * Counts the keys of a slot, including expired keys that are not removed yet. The result is {@link
-     * QueryResult.Count}.
+     * Counts the keys of a slot, including expired keys that are not removed yet. The result is
+     * {@link QueryResult.Count}.
      */
     record SlotSize(int slot) implements Query {
 
@@ -169,8 +169,8 @@ public sealed interface Query extends Encodable {
 
     /**
      * Counts the keys in a range of slots, stopping at the first slot that the shard does not own. The count includes
-     * expired keys that are not removed yet. The result is {@link QueryResult.Counted}, or {@link
-     * QueryResult.WrongShard} if the shard does not own the first slot.
+     * expired keys that are not removed yet. The result is {@link QueryResult.Counted}, or
+     * {@link QueryResult.WrongShard} if the shard does not own the first slot.
      *
      * @param first the first slot
      * @param last the last slot

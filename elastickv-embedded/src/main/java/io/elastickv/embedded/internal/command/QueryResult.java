@@ -162,9 +162,9 @@ public sealed interface QueryResult extends Encodable {
     }
 
     /**
-     * A key has expired by the time of the read, but not yet by the log time. The caller must propose {@link
-     * Command.AdvanceTime} and repeat the query after that command is applied. Otherwise a later read from another
-     * replica could return the expired key again.
+     * A key has expired by the time of the read, but not yet by the log time. The caller must propose
+     * {@link Command.AdvanceTime} and repeat the query after that command is applied. Otherwise a later read from
+     * another replica could return the expired key again.
      *
      * @param millis the time to propose
      */

@@ -7,8 +7,8 @@ import java.util.List;
 /** The queries of maps, watches, locks and transactions. */
 public sealed interface SlotQuery extends Query.OnSlot {
     /**
-     * Reads the entries of a map, ordered by slot and then by key. The read starts after {@code afterKey} in {@code
-     * slot} and ends with {@code lastSlot}. The result is {@link SlotAnswer.Entries}.
+     * Reads the entries of a map, ordered by slot and then by key. The read starts after {@code afterKey} in
+     * {@code slot} and ends with {@code lastSlot}. The result is {@link SlotAnswer.Entries}.
      */
     record Entries(int slot, byte[] afterKey, int lastSlot, byte[] prefix, Detail detail) implements SlotQuery {
         private static final List<Detail> DETAILS = List.of(Detail.COUNT, Detail.KEYS, Detail.VALUES);

@@ -9,8 +9,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     TransactionId id();
 
     /**
-     * Checks the requirements of a batch, locks its keys, and stores its steps as an intent. The result is a {@link
-     * CommandResult.BatchDone} without step results.
+     * Checks the requirements of a batch, locks its keys, and stores its steps as an intent. The result is a
+     * {@link CommandResult.BatchDone} without step results.
      */
     record Prepare(TransactionId id, int slot, Command.AtomicBatch batch) implements TransactionCommand {
 

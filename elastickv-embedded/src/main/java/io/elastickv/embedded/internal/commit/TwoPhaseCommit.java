@@ -60,8 +60,9 @@ public final class TwoPhaseCommit {
                     // Whether or not a slot has prepared, nobody will commit.
                     throw Futures.cause(failure) instanceof NotAppliedException refused
                             ? refused
-                            : new UnavailableException("the transaction had no effect because it could not be prepared: "
-                                    + Futures.cause(failure).getMessage());
+                            : new UnavailableException(
+                                    "the transaction had no effect because it could not be prepared: "
+                                            + Futures.cause(failure).getMessage());
                 });
     }
 

@@ -61,7 +61,10 @@ public final class NodeCoordination {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
-            LOG.debug("node {}: could not release all locks and permits; they are freed when their leases expire", node, e);
+            LOG.debug(
+                    "node {}: could not release all locks and permits; they are freed when their leases expire",
+                    node,
+                    e);
         }
     }
 

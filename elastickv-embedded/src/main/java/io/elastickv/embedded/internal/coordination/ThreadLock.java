@@ -87,8 +87,8 @@ final class ThreadLock implements FencedLock {
             return grant.isPresent();
         }
         if (write && !hold.exclusive) {
-            throw new IllegalStateException(
-                    "this thread holds the read lock of " + wanted.name() + ", so acquiring the write lock would deadlock; release the read lock first");
+            throw new IllegalStateException("this thread holds the read lock of " + wanted.name()
+                    + ", so acquiring the write lock would deadlock; release the read lock first");
         }
         if (!hold.grant.isHeld()) {
             throw lost();
@@ -114,7 +114,8 @@ final class ThreadLock implements FencedLock {
 
     private IllegalMonitorStateException lost() {
         return new IllegalMonitorStateException(
-                "the lease of lock " + wanted.name() + " ended while this thread held the lock; another owner" + " may have acquired the lock in the meantime");
+                "the lease of lock " + wanted.name() + " ended while this thread held the lock; another owner"
+                        + " may have acquired the lock in the meantime");
     }
 
     private Optional<Hold> hold() {
@@ -138,6 +139,7 @@ final class ThreadLock implements FencedLock {
 
     @Override
     public Condition newCondition() {
-        throw new UnsupportedOperationException("distributed locks do not support conditions; use a latch or a watch instead");
+        throw new UnsupportedOperationException(
+                "distributed locks do not support conditions; use a latch or a watch instead");
     }
 }

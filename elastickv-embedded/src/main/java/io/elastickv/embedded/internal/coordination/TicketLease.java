@@ -56,7 +56,9 @@ final class TicketLease implements Grant {
     CompletableFuture<Long> request(boolean waits) {
         return send(waits ? LeaseCommand.Action.QUEUE : LeaseCommand.Action.TRY).thenApply(answer -> {
             if (answer >= Ticket.WAITING && over.isDone()) {
-                Futures.ignore(send(LeaseCommand.Action.RELEASE), "releasing a lock lease"); // the first may have overtaken this
+                Futures.ignore(
+                        send(LeaseCommand.Action.RELEASE),
+                        "releasing a lock lease"); // the first may have overtaken this
             } else if (answer >= Ticket.WAITING) {
                 tickLater();
                 awaitTurn();
@@ -103,7 +105,10 @@ final class TicketLease implements Grant {
         if (over.isDone() || store.hasEnded()) {
             end();
         } else if (token != 0 && leftNanos() <= 0) {
-            LOG.warn("node {} has lost its grant of {} because the lease could not be renewed in time", ticket.owner(), name);
+            LOG.warn(
+                    "node {} has lost its grant of {} because the lease could not be renewed in time",
+                    ticket.owner(),
+                    name);
             Futures.ignore(release(), "releasing a lock lease");
         } else {
             Futures.ignore(send(LeaseCommand.Action.RENEW), "renewing a lock lease");

@@ -99,7 +99,8 @@ final class Tickets {
         }
         if (answer == Ticket.QUEUE_FULL) {
             throw new OverloadedException(
-                    wanted.name + " has reached the limit of 1,024 holders and waiters; retry later", Duration.ofMillis(100));
+                    wanted.name + " has reached the limit of 1,024 holders and waiters; retry later",
+                    Duration.ofMillis(100));
         }
     }
 

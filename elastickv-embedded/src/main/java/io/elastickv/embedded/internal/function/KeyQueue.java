@@ -90,7 +90,9 @@ final class KeyQueue {
                 return Optional.of(call);
             }
             call.fail(new OverloadedException(
-                    "the function did not run in time because other" + " functions were queued for the same key; retry later", Duration.ofMillis(50)));
+                    "the function did not run in time because other"
+                            + " functions were queued for the same key; retry later",
+                    Duration.ofMillis(50)));
         }
         return Optional.empty();
     }

@@ -49,8 +49,8 @@ public final class KeyQueues {
     public <T> CompletableFuture<T> call(
             Bytes key, Function<Functions.Entry, T> function, Executor executor, int heldBytes, long deadlineNanos) {
         if (bytes.get() > MemoryLimits.HERE.forwardedBytes()) {
-            return CompletableFuture.failedFuture(
-                    new OverloadedException("too many function calls are waiting on this node; retry later", Duration.ofMillis(10)));
+            return CompletableFuture.failedFuture(new OverloadedException(
+                    "too many function calls are waiting on this node; retry later", Duration.ofMillis(10)));
         }
         KeyCall<T> call = new KeyCall<>(function, executor, deadlineNanos);
         long size = (long) CALL_OVERHEAD_BYTES + heldBytes;

@@ -151,7 +151,9 @@ public final class NodeFunctions implements Functions {
 
     private CompletableFuture<Bytes> withoutLeader(Invocation call) {
         if (!functions.containsKey(call.name)) {
-            throw new UnavailableException("function " + call.name + ": the leader of the key's shard cannot be reached, and" + " the function is not registered on this node");
+            throw new UnavailableException(
+                    "function " + call.name + ": the leader of the key's shard cannot be reached, and"
+                            + " the function is not registered on this node");
         }
         return runHere(call);
     }
@@ -170,8 +172,8 @@ public final class NodeFunctions implements Functions {
     private CompletableFuture<Bytes> runHere(Invocation call) {
         KeyFunction function = functions.get(call.name);
         if (function == null) {
-            throw ApiMapping.invalid(
-                    "no function " + call.name + " is registered on node " + self + " or on the leader of the key's shard; register the function on every node");
+            throw ApiMapping.invalid("no function " + call.name + " is registered on node " + self
+                    + " or on the leader of the key's shard; register the function on every node");
         }
         return queues.call(
                 call.key, entry -> apply(function, entry, call), threads, call.argument.length(), call.deadlineNanos);

@@ -84,7 +84,9 @@ final class Admission {
     /** Why there was no room. */
     OverloadedException refusal() {
         return new OverloadedException(
-                "this node has " + operations + " operations (" + bytes + " bytes) in flight, and its limits are " + maxOperations + " operations and " + maxBytes + " bytes; retry later, or start fewer operations at a time",
+                "this node has " + operations + " operations (" + bytes + " bytes) in flight, and its limits are "
+                        + maxOperations + " operations and " + maxBytes
+                        + " bytes; retry later, or start fewer operations at a time",
                 RETRY_AFTER);
     }
 
@@ -140,7 +142,9 @@ final class Admission {
         for (Waiting one : late) {
             long millis = (one.operation.deadlineNanos - one.operation.startNanos) / 1_000_000;
             one.operation.fail(new OverloadedException(
-                    "the operation was not started within " + millis + " ms because this node has " + operations + " operations (" + bytes + " bytes) in flight and other operations were queued ahead; retry later",
+                    "the operation was not started within " + millis + " ms because this node has " + operations
+                            + " operations (" + bytes
+                            + " bytes) in flight and other operations were queued ahead; retry later",
                     RETRY_AFTER));
         }
         admitWaiting();

@@ -74,7 +74,9 @@ public final class ApiMapping {
         try {
             return instant.toEpochMilli();
         } catch (ArithmeticException e) {
-            throw invalid(Reason.INVALID_ARGUMENT, "expiry = " + instant + ": must be representable as a long number of milliseconds since 1970");
+            throw invalid(
+                    Reason.INVALID_ARGUMENT,
+                    "expiry = " + instant + ": must be representable as a long number of milliseconds since 1970");
         }
     }
 
@@ -112,7 +114,8 @@ public final class ApiMapping {
                     "key length = " + bytes.length + " bytes: must be within 1-" + Limits.MAX_KEY_BYTES);
         }
         if (ReservedKeys.isSystem(bytes)) {
-            throw invalid("the key is reserved for the internal state of locks," + " watches and transactions; choose another key");
+            throw invalid("the key is reserved for the internal state of locks,"
+                    + " watches and transactions; choose another key");
         }
         return bytes;
     }
@@ -146,7 +149,8 @@ public final class ApiMapping {
         if (bytes > CommandLimits.MAX_COMMAND_BYTES) {
             throw invalid(
                     Reason.INVALID_ARGUMENT,
-                    "total size of key, value and expected value = " + bytes + " bytes: must be at most " + CommandLimits.MAX_COMMAND_BYTES);
+                    "total size of key, value and expected value = " + bytes + " bytes: must be at most "
+                            + CommandLimits.MAX_COMMAND_BYTES);
         }
         return (int) bytes;
     }

@@ -19,7 +19,8 @@ final class CallerThread implements Executor {
         if (EventLoop.isOnAny()) {
             throw new IllegalStateException(
                     "a blocking call on " + Thread.currentThread().getName()
-                            + " would deadlock, because the node needs this event loop to answer" + " the call; use async(), or make the call from another thread");
+                            + " would deadlock, because the node needs this event loop to answer"
+                            + " the call; use async(), or make the call from another thread");
         }
     }
 

@@ -64,7 +64,10 @@ final class ClientSession {
                             window.opened(opened);
                             admitWaiting();
                         } else {
-                            LOG.error("{}: unexpected result for a request to open a client session: {}", GroupName.of(route.id()), result);
+                            LOG.error(
+                                    "{}: unexpected result for a request to open a client session: {}",
+                                    GroupName.of(route.id()),
+                                    result);
                         }
                     }
 
@@ -107,7 +110,10 @@ final class ClientSession {
 
                     @Override
                     public void failure(ElastickvException failure) {
-                        LOG.debug("{}: could not close the client session; it will expire when idle", GroupName.of(route.id()), failure);
+                        LOG.debug(
+                                "{}: could not close the client session; it will expire when idle",
+                                GroupName.of(route.id()),
+                                failure);
                         then.run();
                     }
                 }));

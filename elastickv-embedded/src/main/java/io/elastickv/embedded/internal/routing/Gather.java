@@ -66,7 +66,8 @@ final class Gather<T> {
             completion.success(result.get());
         } else if (changes && succeeded > 0 && !(failed instanceof OutcomeUnknownException)) {
             completion.failure(new OutcomeUnknownException(
-                    "the operation was applied only in part: " + succeeded + " of its parts took effect, but another part failed: " + failed.getMessage(),
+                    "the operation was applied only in part: " + succeeded
+                            + " of its parts took effect, but another part failed: " + failed.getMessage(),
                     failed));
         } else {
             completion.failure(failed);

@@ -65,7 +65,8 @@ public record MemoryLimits(
         long most = mostPendingBytes(heap);
         if (chosen > most) {
             LOG.warn(
-                    "node {}: maxPendingBytes = {} does not fit into a heap of {} bytes, so the" + " node uses {} instead; increase the heap (-Xmx) or lower maxPendingBytes",
+                    "node {}: maxPendingBytes = {} does not fit into a heap of {} bytes, so the"
+                            + " node uses {} instead; increase the heap (-Xmx) or lower maxPendingBytes",
                     node,
                     chosen,
                     heap,

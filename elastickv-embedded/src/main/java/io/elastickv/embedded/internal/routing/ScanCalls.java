@@ -41,7 +41,8 @@ final class ScanCalls {
             try {
                 from = ScanPosition.ofCursor(cursor.value());
             } catch (IllegalArgumentException e) {
-                throw ApiMapping.invalid(Reason.INVALID_ARGUMENT, e.getMessage() + ": must be a cursor that a scan returned");
+                throw ApiMapping.invalid(
+                        Reason.INVALID_ARGUMENT, e.getMessage() + ": must be a cursor that a scan returned");
             }
         }
         return (requests, deadlineNanos, completion) -> requests.whenOpen(
@@ -244,7 +245,8 @@ final class ScanCalls {
                         completion.failure(
                                 begun && !(failure instanceof OutcomeUnknownException)
                                         ? new OutcomeUnknownException(
-                                                "only some of the slots were cleared; repeat the operation to clear the rest. Cause: " + failure.getMessage(),
+                                                "only some of the slots were cleared; repeat the operation to clear the rest. Cause: "
+                                                        + failure.getMessage(),
                                                 failure)
                                         : failure);
                     }

@@ -90,8 +90,9 @@ final class ShardCalls {
                     "the result would be larger than " + CommandLimits.MAX_ANSWER_BYTES
                             + " bytes; request fewer keys or values at a time");
         }
-        return new UnavailableException((slot < 0 ? "" : "slot " + slot + ": ") + "the shard returned the unexpected result "
-                + result.getClass().getSimpleName());
+        return new UnavailableException(
+                (slot < 0 ? "" : "slot " + slot + ": ") + "the shard returned the unexpected result "
+                        + result.getClass().getSimpleName());
     }
 
     static Map<ShardRoute, List<byte[]>> byShard(RouteTable table, List<byte[]> keys) {

@@ -299,7 +299,8 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         } else if (result instanceof CommandResult.OutcomeForgotten) {
             finish(write);
             write.fail(new OutcomeUnknownException(
-                    failures.where() + ": the write was retried, but the shard has discarded its result;" + " read the data to find out whether the write took effect"));
+                    failures.where() + ": the write was retried, but the shard has discarded its result;"
+                            + " read the data to find out whether the write took effect"));
         } else {
             finish(write);
             succeed(write, write.completion, result);
@@ -312,7 +313,9 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         if (write.maybeApplied) {
             // An earlier attempt may have taken effect before the session was forgotten.
             finish(write);
-            write.fail(new OutcomeUnknownException(failures.where() + ": the client session expired while the write was being retried;" + " read the data to find out whether the write took effect"));
+            write.fail(new OutcomeUnknownException(
+                    failures.where() + ": the client session expired while the write was being retried;"
+                            + " read the data to find out whether the write took effect"));
         } else {
             session.giveBack(write);
             attempt(write);
@@ -383,7 +386,8 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
                         if (isStillAt(read, asked)) {
                             finish(read);
                             read.fail(new UnavailableException(failures.where()
-                                    + ": the read found an expired key, but could not record the expiry in the log: " + failure.getMessage()));
+                                    + ": the read found an expired key, but could not record the expiry in the log: "
+                                    + failure.getMessage()));
                         }
                     }
                 }));

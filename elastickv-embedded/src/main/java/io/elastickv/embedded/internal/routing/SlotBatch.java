@@ -37,7 +37,8 @@ public record SlotBatch(int slot, Command.AtomicBatch command, int bytes) {
             } else if (step instanceof Batch.Expire expire) {
                 if (expire.expiry() instanceof Expiry.Keep) {
                     throw ApiMapping.invalid(
-                            Reason.INVALID_ARGUMENT, "expiry = keep: not allowed in an expire step; pass the new expiry");
+                            Reason.INVALID_ARGUMENT,
+                            "expiry = keep: not allowed in an expire step; pass the new expiry");
                 }
                 steps.add(new Command.Expire(key, ApiMapping.toCommand(expire.expiry()), ExpiryRule.ALWAYS));
             } else if (step instanceof Batch.Increment increment) {
@@ -56,13 +57,15 @@ public record SlotBatch(int slot, Command.AtomicBatch command, int bytes) {
             }
         }
         if (keys.isEmpty()) {
-            throw ApiMapping.invalid(Reason.INVALID_ARGUMENT, "the batch is empty; add at least one requirement or step");
+            throw ApiMapping.invalid(
+                    Reason.INVALID_ARGUMENT, "the batch is empty; add at least one requirement or step");
         }
         ApiMapping.checkBatchBytes(bytes);
         if (!ApiMapping.inOneSlot(keys)) {
             throw ApiMapping.invalid(
                     Reason.CROSS_SLOT,
-                    "the keys of the batch are in different slots; give all" + " keys the same {hash tag} so that they share a slot");
+                    "the keys of the batch are in different slots; give all"
+                            + " keys the same {hash tag} so that they share a slot");
         }
         return new SlotBatch(KeySlot.of(keys.get(0)), new Command.AtomicBatch(requirements, steps), (int) bytes);
     }

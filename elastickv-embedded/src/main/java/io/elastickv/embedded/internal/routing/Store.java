@@ -169,7 +169,9 @@ public final class Store {
         // An attempt that is begun at the last moment would end as unknown.
         if (deadlineNanos - System.nanoTime() < pauseNanos + timeoutNanos / 10) {
             return CompletableFuture.failedFuture(new OverloadedException(
-                    "the operation conflicted with concurrent writes to its keys in all " + (attempt + 1) + " attempts; retry later", Duration.ofMillis(50)));
+                    "the operation conflicted with concurrent writes to its keys in all " + (attempt + 1)
+                            + " attempts; retry later",
+                    Duration.ofMillis(50)));
         }
         CompletableFuture<Boolean> over = new CompletableFuture<>();
         after(pauseNanos, () -> over.complete(true));
@@ -198,7 +200,8 @@ public final class Store {
     <T extends @Nullable Object> CompletableFuture<T> future(Call<T> call) {
         if (timeoutNanos == 0) {
             return CompletableFuture.failedFuture(new UnavailableException(
-                    "the operation timed out before its next step; time spent in your function or" + " transaction body counts too, so use withTimeout to allow more time"));
+                    "the operation timed out before its next step; time spent in your function or"
+                            + " transaction body counts too, so use withTimeout to allow more time"));
         }
         CompletableFuture<T> future = new CompletableFuture<>();
         call.start(requests, deadlineNanos(), new Completion<>() {

@@ -110,7 +110,8 @@ final class StoreCalls {
                         } else if (result instanceof CommandResult.Overflow) {
                             completion.failure(ApiMapping.invalid(
                                     Reason.INTEGER_OVERFLOW,
-                                    "adding " + delta + " to a key in slot " + slot + " would overflow a 64-bit integer"));
+                                    "adding " + delta + " to a key in slot " + slot
+                                            + " would overflow a 64-bit integer"));
                         } else {
                             completion.failure(ShardCalls.unexpected(slot, result));
                         }
@@ -126,7 +127,8 @@ final class StoreCalls {
     static Call<Boolean> expire(Bytes key, Expiry expiry, ExpiryCondition condition) {
         byte[] k = ApiMapping.checkKey(key);
         if (expiry instanceof Expiry.Keep) {
-            throw ApiMapping.invalid(Reason.INVALID_ARGUMENT, "expiry = keep: not allowed in expire(); pass the new expiry");
+            throw ApiMapping.invalid(
+                    Reason.INVALID_ARGUMENT, "expiry = keep: not allowed in expire(); pass the new expiry");
         }
         ExpiryRule rule = switch (condition) {
             case ALWAYS -> ExpiryRule.ALWAYS;

@@ -88,7 +88,10 @@ final class Unblocking<R> implements Completion<R> {
         if (deadlineNanos - System.nanoTime() > pauseNanos) {
             router.delays().after(pauseNanos, this::send);
         } else {
-            failure(new UnavailableException("slot " + blocker.slot() + ": a key is locked by a transaction that was not committed or aborted in" + " time; check that the shard of the transaction's primary slot " + blocker.transaction().primarySlot() + " is available, and retry"));
+            failure(new UnavailableException(
+                    "slot " + blocker.slot() + ": a key is locked by a transaction that was not committed or aborted in"
+                            + " time; check that the shard of the transaction's primary slot "
+                            + blocker.transaction().primarySlot() + " is available, and retry"));
         }
     }
 

@@ -51,8 +51,9 @@ final class VersionGate {
     void expire(long nowNanos) {
         rooms.forEach((version, room) -> room.expire(
                 nowNanos,
-                () -> "cannot run this operation yet because the operation needs all nodes on " + ClusterVersion.describe(version)
-                        + "; upgrade every node, start any nodes that are" + " down, and resume the upgrade if it is on hold"));
+                () -> "cannot run this operation yet because the operation needs all nodes on "
+                        + ClusterVersion.describe(version) + "; upgrade every node, start any nodes that are"
+                        + " down, and resume the upgrade if it is on hold"));
     }
 
     void close(String reason) {

@@ -48,7 +48,8 @@ final class WaitingRoom {
             completion.failure(new UnavailableException("node " + self + ": " + refused));
         } else if (full) {
             completion.failure(new OverloadedException(
-                    "node " + self + ": " + maxOperations + " operations are already waiting for the cluster to form; retry later",
+                    "node " + self + ": " + maxOperations
+                            + " operations are already waiting for the cluster to form; retry later",
                     RETRY_AFTER));
         } else {
             start.run();
@@ -68,7 +69,8 @@ final class WaitingRoom {
                 one.start.run();
             } catch (RuntimeException e) {
                 // The others must not wait for ever because of it.
-                one.completion.failure(new UnavailableException("node " + self + ": could not start the operation: " + e));
+                one.completion.failure(
+                        new UnavailableException("node " + self + ": could not start the operation: " + e));
             }
         }
     }

@@ -269,8 +269,8 @@ public final class LoadMeter {
         SlotCounters present = counters;
         int end = present.first + present.size;
         if (firstSlot <= present.first || firstSlot >= end) {
-            throw new IllegalArgumentException(
-                    "cannot split before slot " + firstSlot + ": the meter covers slots " + present.first + "-" + (end - 1));
+            throw new IllegalArgumentException("cannot split before slot " + firstSlot + ": the meter covers slots "
+                    + present.first + "-" + (end - 1));
         }
         LoadMeter right = new LoadMeter(firstSlot, end - 1, nanoClock);
         double before = sum(reads, 0) + sum(writes, 0);

@@ -221,7 +221,8 @@ final class OwnershipExecutor {
         for (Piece.Entry entry : piece.entries()) {
             int slot = KeySlot.of(entry.key());
             if (slot < absorb.first() || slot > absorb.last()) {
-                throw new IllegalStateException("shard " + machine.shardId() + ": found an entry of slot " + slot + " in the merge chunk for slots " + absorb.first() + " to " + absorb.last());
+                throw new IllegalStateException("shard " + machine.shardId() + ": found an entry of slot " + slot
+                        + " in the merge chunk for slots " + absorb.first() + " to " + absorb.last());
             }
             StoredValue value = entry.value();
             wider.beginWrite(slot);

@@ -41,8 +41,8 @@ final class PieceReader {
     }
 
     /**
-     * Determines how many slots, starting at {@code first}, fit into one merge chunk of {@code bytes} bytes and {@link
-     * #MAX_ENTRIES} entries.
+     * Determines how many slots, starting at {@code first}, fit into one merge chunk of {@code bytes} bytes and
+     * {@link #MAX_ENTRIES} entries.
      *
      * @param last the last slot to consider
      * @return the last slot that fits. If the first slot alone exceeds {@code bytes}, the result is {@code first} if

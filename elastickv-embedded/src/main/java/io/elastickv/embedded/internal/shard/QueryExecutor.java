@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers queries, concurrently with the apply thread. A value that has expired by the log time is absent. A value may
- * also have expired by the time of the read but not yet by the log time. A linearizable read then returns {@link
- * QueryResult.NeedsTime}, so that the expiry is recorded in the log first, and any other read reports the value as
- * absent. Queries that list or count keys use only the log time.
+ * also have expired by the time of the read but not yet by the log time. A linearizable read then returns
+ * {@link QueryResult.NeedsTime}, so that the expiry is recorded in the log first, and any other read reports the value
+ * as absent. Queries that list or count keys use only the log time.
  */
 final class QueryExecutor {
 

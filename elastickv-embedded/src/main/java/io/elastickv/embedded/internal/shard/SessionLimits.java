@@ -4,8 +4,8 @@ import io.elastickv.embedded.internal.command.Command;
 
 /**
  * Limits on the results that a shard retains in order to recognize retries. The limits are part of the replicated
- * state, so they are always equal on all replicas of a shard. A log starts with {@link #FIRST}, and a {@link
- * Command.LimitSessions} entry changes the limits.
+ * state, so they are always equal on all replicas of a shard. A log starts with {@link #FIRST}, and a
+ * {@link Command.LimitSessions} entry changes the limits.
  *
  * @param maxSessions the maximum number of sessions; above it, the least recently used session is closed
  * @param idleMillis the idle time, measured in log time, after which a session is closed
@@ -35,7 +35,8 @@ public record SessionLimits(
     /** Validates the limits. */
     public SessionLimits {
         if (maxSessions < 1 || idleMillis < 1 || maxResultsPerSession < 1 || maxPayloadBytes < 0 || maxHeapBytes < 0) {
-            throw new IllegalArgumentException("invalid session limits: " + maxSessions + " sessions, " + idleMillis + " ms, "
+            throw new IllegalArgumentException("invalid session limits: " + maxSessions + " sessions, " + idleMillis
+                    + " ms, "
                     + maxResultsPerSession + " results, " + maxPayloadBytes + " bytes of values, " + maxHeapBytes
                     + " bytes of heap");
         }

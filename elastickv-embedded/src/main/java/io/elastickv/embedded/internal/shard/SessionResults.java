@@ -4,8 +4,8 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results of one client session, stored in a ring buffer that is indexed by sequence number and starts at {@link
- * #floor}. Not thread-safe.
+ * The results of one client session, stored in a ring buffer that is indexed by sequence number and starts at
+ * {@link #floor}. Not thread-safe.
  */
 final class SessionResults {
 

@@ -130,8 +130,8 @@ final class SessionStore {
     }
 
     /**
-     * Replaces the oldest results that carry values with {@code instead}, until the values take at most {@code
-     * maxBytes} or only one such result remains.
+     * Replaces the oldest results that carry values with {@code instead}, until the values take at most
+     * {@code maxBytes} or only one such result remains.
      */
     void replaceValues(long maxBytes, CommandResult instead) {
         while (values.bytes() > maxBytes && values.size() > 1) {

@@ -121,7 +121,8 @@ final class SessionTable {
     void finish(long id, long sequence, CommandResult result) {
         Session session = sessions.use(id);
         if (session == null) {
-            throw new IllegalStateException("session " + id + " was closed while one of its commands was being applied");
+            throw new IllegalStateException(
+                    "session " + id + " was closed while one of its commands was being applied");
         }
         keep(session, sequence, result);
         makeRoom(session);
@@ -145,9 +146,9 @@ final class SessionTable {
 
     /**
      * Discards results if the sessions exceed the heap limit. The results of the least recently used sessions go first,
-     * because those sessions are probably abandoned. If that is not enough, the older half of the results of {@code
-     * present}, the session of the current command, is discarded. The sessions stay open, so no command is applied
-     * twice.
+     * because those sessions are probably abandoned. If that is not enough, the older half of the results of
+     * {@code present}, the session of the current command, is discarded. The sessions stay open, so no command is
+     * applied twice.
      */
     private void makeRoom(@Nullable Session present) {
         if (!limits.countHeap() || sessions.heapBytes() <= limits.maxHeapBytes()) {

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Version 2 starts with two sections that version 1 lacks:
  *
  * <ul>
- * <li>A flag (0 or 1) for whether a log entry has set the {@link SessionLimits}, followed by the limits if it has.
- * <li>The number of buffered merge chunk parts (see {@link ArrivingPiece}), followed by each part's length and bytes.
+ *   <li>A flag (0 or 1) for whether a log entry has set the {@link SessionLimits}, followed by the limits if it has.
+ *   <li>The number of buffered merge chunk parts (see {@link ArrivingPiece}), followed by each part's length and bytes.
  * </ul>
  *
  * <p>The sessions follow, least recently used first. Each session consists of its ID, its time of last use, its floor,
@@ -75,8 +75,8 @@ final class SessionsPart implements CheckpointSource.Part {
     }
 
     /**
-     * Returns the lowest format version that can represent the contents. See {@link
-     * io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest#sessionsVersion}.
+     * Returns the lowest format version that can represent the contents. See
+     * {@link io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest#sessionsVersion}.
      */
     int version() {
         return version;
@@ -202,7 +202,8 @@ final class SessionsPart implements CheckpointSource.Part {
      */
     static Contents read(CheckpointInput in, int version, SessionLimits first) throws IOException {
         if (version > VERSION) {
-            throw in.damaged("the sessions file has format version " + version + ", but the supported versions are 1 and " + VERSION);
+            throw in.damaged("the sessions file has format version " + version
+                    + ", but the supported versions are 1 and " + VERSION);
         }
         boolean limited = version == VERSION && in.getNumber(1) == 1;
         SessionLimits limits = limited ? readLimits(in) : first;

@@ -270,8 +270,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Like {@link #beginCapture()}, but the capture fails if the modified entries that it must preserve exceed {@code
-     * bound}.
+     * Like {@link #beginCapture()}, but the capture fails if the modified entries that it must preserve exceed
+     * {@code bound}.
      */
     public StateCapture beginCapture(CaptureBound bound) {
         return state.beginCapture(appliedIndex.getPlain(), bound);
@@ -316,7 +316,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     /** Like {@link #install(LoadedState)}, but frees the old state on {@code background}. */
     public void install(LoadedState loaded, Executor background) {
         if (loaded.index() <= appliedIndex.getPlain()) {
-            throw new IllegalArgumentException("shard " + shardId + ": cannot install the state at index " + loaded.index() + " because the applied index is already " + appliedIndex.getPlain());
+            throw new IllegalArgumentException("shard " + shardId + ": cannot install the state at index "
+                    + loaded.index() + " because the applied index is already " + appliedIndex.getPlain());
         }
         AppliedState old = state;
         old.system.waiters.wakeAll();
@@ -421,8 +422,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      *
      * @param upTo the last slot to consider
      * @param mostBytes the size limit for a first slot that alone exceeds {@code bytes}
-     * @return the last slot that fits; the slot before the first slot if the first slot alone exceeds {@code
-     *     mostBytes}; or -1 if the shard owns no slots
+     * @return the last slot that fits; the slot before the first slot if the first slot alone exceeds
+     *     {@code mostBytes}; or -1 if the shard owns no slots
      */
     public int measure(int upTo, long bytes, long mostBytes) {
         return read(present -> present.owned.isEmpty()

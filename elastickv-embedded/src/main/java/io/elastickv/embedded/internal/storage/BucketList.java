@@ -337,7 +337,8 @@ final class BucketList implements AutoCloseable {
         closed = true;
         captures.failAll();
         if (!gate.close(CLOSE_TIMEOUT_NANOS)) {
-            throw new StorageException("cannot free the replica's storage because readers are still using" + " it; the memory stays allocated until the process exits");
+            throw new StorageException("cannot free the replica's storage because readers are still using"
+                    + " it; the memory stays allocated until the process exits");
         }
         for (int i = 0; i < buckets.length; i++) {
             BucketHolder holder = take(i);

@@ -121,7 +121,8 @@ final class DividedBucket implements Bucket {
     void finish(BucketHolder holder) {
         Below from = below;
         if (from == null || !walked || holder.isCaptured()) {
-            throw new IllegalStateException("cannot finish dividing a bucket that is captured, incomplete or already finished");
+            throw new IllegalStateException(
+                    "cannot finish dividing a bucket that is captured, incomplete or already finished");
         }
         holder.correctExpiring(excessExpiring);
         Bucket all = top();

@@ -51,7 +51,8 @@ final class TransactionAttempt implements Transaction {
 
     private byte[] use(Bytes key, int valueBytes) {
         if (over) {
-            throw new IllegalStateException("the transaction has ended; use the Transaction object only inside the transaction body");
+            throw new IllegalStateException(
+                    "the transaction has ended; use the Transaction object only inside the transaction body");
         }
         bytes += valueBytes + (keys.add(key) ? key.length() : 0);
         checkSize(keys.size(), bytes);
@@ -64,7 +65,9 @@ final class TransactionAttempt implements Transaction {
 
     static void checkSize(int keys, long bytes) {
         if (keys > MAX_KEYS || bytes > MAX_BYTES) {
-            throw ApiMapping.invalid("the transaction uses " + keys + " keys and " + bytes + " bytes, but the limits are " + MAX_KEYS + " keys and " + MAX_BYTES + " bytes; split it into smaller transactions");
+            throw ApiMapping.invalid(
+                    "the transaction uses " + keys + " keys and " + bytes + " bytes, but the limits are " + MAX_KEYS
+                            + " keys and " + MAX_BYTES + " bytes; split it into smaller transactions");
         }
     }
 
@@ -75,7 +78,8 @@ final class TransactionAttempt implements Transaction {
                 || !reads.read(
                         asked.stream().filter(key -> !writes.containsKey(key)).toList())) {
             spoilt = true;
-            throw new CancellationException("a key that the transaction read has changed; let this" + " exception propagate so that the transaction is retried");
+            throw new CancellationException("a key that the transaction read has changed; let this"
+                    + " exception propagate so that the transaction is retried");
         }
         Map<Bytes, Bytes> values = new LinkedHashMap<>();
         for (Bytes key : asked) {
@@ -122,7 +126,8 @@ final class TransactionAttempt implements Transaction {
         if (map instanceof StoreMap<K, V> own) {
             return own;
         }
-        throw new IllegalArgumentException("map " + map.name() + " was not created by an Elastickv node; pass a map obtained from the node");
+        throw new IllegalArgumentException(
+                "map " + map.name() + " was not created by an Elastickv node; pass a map obtained from the node");
     }
 
     @Override

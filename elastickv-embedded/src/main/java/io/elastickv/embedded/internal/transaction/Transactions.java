@@ -107,7 +107,8 @@ public final class Transactions implements Store.AcrossSlots {
                     here -> coordinator
                             .commit(check)
                             .handle((result, failure) -> failure == null && !TwoPhaseCommit.isApplied(result)))) {
-                throw ApiMapping.invalid("fencing token " + fence.token() + " of " + fence.name() + " is not held any more; acquire a new grant before writing");
+                throw ApiMapping.invalid("fencing token " + fence.token() + " of " + fence.name()
+                        + " is not held any more; acquire a new grant before writing");
             }
         }
         return false;

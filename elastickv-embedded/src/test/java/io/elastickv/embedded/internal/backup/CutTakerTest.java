@@ -163,7 +163,8 @@ class CutTakerTest {
     @Test
     void answersThatMakeNoSenseAreRefusals() {
         leaders = (node, method, request) -> request.shard() == 0 ? new byte[] {9, 9, 9} : granted(request);
-        assertThatThrownBy(this::take).hasMessageContaining("node n0 sent an invalid response: an answer: of version 9");
+        assertThatThrownBy(this::take)
+                .hasMessageContaining("node n0 sent an invalid response: an answer: of version 9");
         leaders = (node, method, request) -> request.shard() == 0 ? new byte[] {2, 1, 0} : granted(request);
         assertThatThrownBy(this::take).hasMessageContaining("node n0 sent an invalid response: an answer: cut short");
     }

@@ -54,7 +54,8 @@ class GatherTest {
         gather.<Integer>part(collected::add).failure(new UnavailableException("no leader"));
         assertThat(told.failure())
                 .isInstanceOf(OutcomeUnknownException.class)
-                .hasMessage("the operation was applied only in part: 1 of its parts" + " took effect, but another part failed: no leader")
+                .hasMessage("the operation was applied only in part: 1 of its parts"
+                        + " took effect, but another part failed: no leader")
                 .hasCauseInstanceOf(UnavailableException.class);
     }
 

@@ -141,7 +141,8 @@ class CheckpointDamageTest {
         for (CheckpointFile file : newest.files()) {
             CheckpointDirectory directory =
                     CheckpointFixture.open(CheckpointFixture.copyOf(disk).remove(path(file)));
-            assertThat(directory.damaged()).anyMatch(what -> what.contains(file.name() + ", offset 0: the file is missing"));
+            assertThat(directory.damaged())
+                    .anyMatch(what -> what.contains(file.name() + ", offset 0: the file is missing"));
             assertThat(directory.manifests()).noneMatch(manifest -> manifest.index() == newest.index());
         }
     }

@@ -115,7 +115,9 @@ final class CheckpointCatalog {
             CheckpointManifest manifest = CheckpointManifest.decode(readManifest(path));
             if (manifest.index() != index || manifest.group() != groupId) {
                 throw new MalformedCheckpointException(
-                        0, "the file contains the wrong manifest: index " + manifest.index() + " of " + GroupName.of(manifest.group()));
+                        0,
+                        "the file contains the wrong manifest: index " + manifest.index() + " of "
+                                + GroupName.of(manifest.group()));
             }
             for (CheckpointFile file : manifest.files()) {
                 lastNumber = Math.max(lastNumber, file.number());
@@ -211,8 +213,8 @@ final class CheckpointCatalog {
         CheckpointManifest newest =
                 manifests.isEmpty() ? null : manifests.lastEntry().getValue();
         if (newest != null && newest.index() > index) {
-            throw new IllegalStateException(
-                    directory + ": cannot write a checkpoint at index " + index + " because a newer checkpoint exists at index " + newest.index());
+            throw new IllegalStateException(directory + ": cannot write a checkpoint at index " + index
+                    + " because a newer checkpoint exists at index " + newest.index());
         }
         writing = true;
         return newest;

@@ -135,7 +135,9 @@ public final class CheckpointDirectory {
         Path path = directory.resolve(wanted.name());
         if (!catalog.hold(manifest)) {
             throw new CheckpointDamagedException(
-                    directory.resolve(manifest.name()).toString(), 0, "the checkpoint was deleted or is known to be damaged");
+                    directory.resolve(manifest.name()).toString(),
+                    0,
+                    "the checkpoint was deleted or is known to be damaged");
         }
         try (NodeFile opened = open(path)) {
             CheckpointInput in = new CheckpointInput(opened, path.toString(), groupId, wanted);
@@ -210,7 +212,8 @@ public final class CheckpointDirectory {
      */
     public Hold hold(CheckpointManifest manifest) {
         if (!catalog.hold(manifest)) {
-            throw new IllegalStateException(directory + ": the checkpoint at index " + manifest.index() + " is not available");
+            throw new IllegalStateException(
+                    directory + ": the checkpoint at index " + manifest.index() + " is not available");
         }
         AtomicBoolean held = new AtomicBoolean(true);
         return new Hold() {
@@ -250,8 +253,8 @@ public final class CheckpointDirectory {
         }
         CheckpointManifest theirs = CheckpointManifest.decode(manifestBytes);
         if (theirs.group() != groupId) {
-            throw new IllegalArgumentException(
-                    "received a checkpoint of " + GroupName.of(theirs.group()) + ", but this directory belongs to " + GroupName.of(groupId));
+            throw new IllegalArgumentException("received a checkpoint of " + GroupName.of(theirs.group())
+                    + ", but this directory belongs to " + GroupName.of(groupId));
         }
         catalog.ensureDirectory();
         StagedCheckpoint begun = new StagedCheckpoint(

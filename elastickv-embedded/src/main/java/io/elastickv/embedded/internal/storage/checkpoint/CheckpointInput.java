@@ -54,7 +54,8 @@ public final class CheckpointInput {
         if (version != CheckpointFormat.VERSION) {
             throw damagedAt(
                     8,
-                    "unsupported format version " + Integer.toUnsignedString(version) + "; the supported version is " + CheckpointFormat.VERSION);
+                    "unsupported format version " + Integer.toUnsignedString(version) + "; the supported version is "
+                            + CheckpointFormat.VERSION);
         }
         if ((int) CheckpointFormat.INT.get(block, crcAt) != (int) ofBlock.getValue()) {
             throw damagedAt(crcAt, "the checksum of the header is wrong");

@@ -82,16 +82,17 @@ public record CheckpointManifest(
         slots = List.copyOf(slots);
         files = List.copyOf(files);
         if (index < 1 || term < 0 || keys < 0) {
-            throw new IllegalArgumentException("invalid index, term or key count: index = " + index + ", term = " + term + ", keys = " + keys);
+            throw new IllegalArgumentException(
+                    "invalid index, term or key count: index = " + index + ", term = " + term + ", keys = " + keys);
         }
         if (configuration.length > CheckpointFormat.MAX_CONFIGURATION_BYTES
                 || files.size() > CheckpointFormat.MAX_FILES) {
-            throw new IllegalArgumentException(
-                    "too many files or too large a configuration: " + configuration.length + " bytes and " + files.size() + " files");
+            throw new IllegalArgumentException("too many files or too large a configuration: " + configuration.length
+                    + " bytes and " + files.size() + " files");
         }
         if (versionOffset < 0 || sessionsVersion < 1) {
-            throw new IllegalArgumentException(
-                    "invalid version fields: versionOffset = " + versionOffset + ", sessionsVersion = " + sessionsVersion);
+            throw new IllegalArgumentException("invalid version fields: versionOffset = " + versionOffset
+                    + ", sessionsVersion = " + sessionsVersion);
         }
         checkSlots(slots);
         checkFiles(index, keys, files);
@@ -126,8 +127,8 @@ public record CheckpointManifest(
             sum += file.keys();
         }
         if (sum != keys || others != 1) {
-            throw new IllegalArgumentException(
-                    "expected " + keys + " keys and 1 sessions file, but found " + sum + " keys and " + others + " sessions files");
+            throw new IllegalArgumentException("expected " + keys + " keys and 1 sessions file, but found " + sum
+                    + " keys and " + others + " sessions files");
         }
     }
 
@@ -224,8 +225,9 @@ public record CheckpointManifest(
         if (version < CheckpointFormat.VERSION || version > SESSIONS_VERSION) {
             throw new MalformedCheckpointException(
                     Long.BYTES,
-                    "the manifest has format version " + Integer.toUnsignedString(version) + ", but the supported versions are "
-                            + CheckpointFormat.VERSION + " to " + SESSIONS_VERSION,
+                    "the manifest has format version " + Integer.toUnsignedString(version)
+                            + ", but the supported versions are " + CheckpointFormat.VERSION + " to "
+                            + SESSIONS_VERSION,
                     isWhole);
         }
         int size = in.getInt();

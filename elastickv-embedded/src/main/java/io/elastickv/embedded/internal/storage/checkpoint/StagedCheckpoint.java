@@ -138,12 +138,13 @@ public final class StagedCheckpoint {
     public synchronized void write(int file, long offset, ByteBuffer bytes) throws IOException {
         checkGoingOn();
         if (file < 0 || file >= received.size() || offset < 0 || offset % pieceBytes != 0) {
-            throw new IllegalArgumentException("invalid position for a snapshot chunk: file " + file + ", offset " + offset);
+            throw new IllegalArgumentException(
+                    "invalid position for a snapshot chunk: file " + file + ", offset " + offset);
         }
         long number = offset / pieceBytes;
         if (number >= pieceCount(file) || piece(file, (int) number).length() != bytes.remaining()) {
-            throw new IllegalArgumentException(
-                    "the data is not exactly one snapshot chunk: file " + file + ", offset " + offset + ", " + bytes.remaining() + " bytes");
+            throw new IllegalArgumentException("the data is not exactly one snapshot chunk: file " + file + ", offset "
+                    + offset + ", " + bytes.remaining() + " bytes");
         }
         if (received.get(file).get((int) number)) {
             return;
@@ -187,8 +188,8 @@ public final class StagedCheckpoint {
         }
         checkGoingOn();
         if (nextMissing() != null) {
-            throw new IllegalStateException(
-                    "the snapshot is incomplete: " + receivedBytes + " of " + manifest.totalBytes() + " bytes were received");
+            throw new IllegalStateException("the snapshot is incomplete: " + receivedBytes + " of "
+                    + manifest.totalBytes() + " bytes were received");
         }
         for (int file = 0; file < received.size(); file++) {
             NodeFile written = open(file);

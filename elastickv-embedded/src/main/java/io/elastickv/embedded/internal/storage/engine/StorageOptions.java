@@ -22,8 +22,8 @@ public record StorageOptions(int slotsPerBucket, int initialEntries, int growthF
             throw new IllegalArgumentException("slotsPerBucket = " + slotsPerBucket + ": must be a power of two");
         }
         if (initialEntries < 1 || growthFactor < 2) {
-            throw new IllegalArgumentException(
-                    "initialEntries = " + initialEntries + ", growthFactor = " + growthFactor + ": must be at least 1 and 2, respectively");
+            throw new IllegalArgumentException("initialEntries = " + initialEntries + ", growthFactor = " + growthFactor
+                    + ": must be at least 1 and 2, respectively");
         }
         if (maxInlineValueBytes < 64 || maxInlineValueBytes > 64 * 1024) {
             throw new IllegalArgumentException(
