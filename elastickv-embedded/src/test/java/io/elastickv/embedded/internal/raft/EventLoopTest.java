@@ -28,12 +28,12 @@ class EventLoopTest {
     private static final Logger LOGGER = (Logger) LoggerFactory.getLogger(EventLoop.class);
 
     @BeforeEach
-    void silence() {
+    void disableLogging() {
         LOGGER.setLevel(Level.OFF);
     }
 
     @AfterEach
-    void speakAgain() {
+    void restoreLogging() {
         LOGGER.setLevel(null);
     }
 
@@ -65,7 +65,7 @@ class EventLoopTest {
 
     @Test
     void noWakeUpIsLost() throws Exception {
-        // The clock goes back by centuries after the start: no tick is due ever, so a lost wake-up is never made good.
+        // The clock jumps back by decades after the start. No tick is ever due, so no tick can hide a lost wake-up.
         AtomicInteger readings = new AtomicInteger();
         EventLoop loop = new EventLoop(
                 "test-loop", null, () -> readings.getAndIncrement() < 1 ? 0 : -(1L << 60), () -> 0, new NoNetwork());
@@ -79,7 +79,7 @@ class EventLoopTest {
             Thread thread = new Thread(() -> {
                 Semaphore answered = new Semaphore(0);
                 for (int round = 0; System.nanoTime() - end < 0; round++) {
-                    // Spinning for a different while each time lets the offer meet the loop at every step to its sleep.
+                    // The spin time varies, so that a submission can hit the loop at every step on its way to sleep.
                     long spinUntil = System.nanoTime() + (round * 37L + caller * 1013L) % 20_000;
                     while (System.nanoTime() - spinUntil < 0) {
                         Thread.onSpinWait();
@@ -112,7 +112,7 @@ class EventLoopTest {
     }
 
     @Test
-    void everyTaskThatWasTakenRunsEvenIfTheLoopIsEnding() throws Exception {
+    void everyAcceptedTaskRunsEvenIfTheLoopIsEnding() throws Exception {
         long end = System.nanoTime() + 3_000_000_000L;
         int rounds = 0;
         while (System.nanoTime() - end < 0) {
@@ -130,7 +130,7 @@ class EventLoopTest {
                             taken.incrementAndGet();
                         }
                     } catch (RejectedExecutionException e) {
-                        // It has ended.
+                        // The loop has ended.
                     }
                 });
                 thread.start();
@@ -148,7 +148,7 @@ class EventLoopTest {
     }
 
     @Test
-    void closingRunsWhatWaitsAndThenRefuses() {
+    void closingRunsPendingTasksAndRejectsNewTasks() {
         EventLoop loop = started();
         CountDownLatch go = new CountDownLatch(1);
         AtomicInteger ran = new AtomicInteger();
@@ -171,7 +171,7 @@ class EventLoopTest {
     }
 
     @Test
-    void aLoopEndsAlthoughOthersWouldKeepItBusyForEver() throws Exception {
+    void aLoopEndsAlthoughOtherThreadsKeepSubmitting() throws Exception {
         EventLoop loop = started();
         CountDownLatch busy = new CountDownLatch(1);
         Thread caller = new Thread(() -> {
@@ -180,7 +180,7 @@ class EventLoopTest {
                     loop.execute(busy::countDown);
                 }
             } catch (RejectedExecutionException e) {
-                // It is being closed.
+                // The loop is closing.
             }
         });
         caller.start();
@@ -194,7 +194,7 @@ class EventLoopTest {
     }
 
     @Test
-    void aLoopThatNeverBeganRunsWhatItTookWhenItIsClosed() {
+    void closingALoopThatNeverStartedRunsItsTasks() {
         EventLoop loop = new EventLoop("test-loop", null, () -> 0, new NoNetwork());
         AtomicInteger ran = new AtomicInteger();
         loop.execute(ran::incrementAndGet);
@@ -226,7 +226,7 @@ class EventLoopTest {
     }
 
     @Test
-    void whatATaskOrATickerThrowsHurtsNobodyElse() {
+    void aFailingTaskOrTickerDoesNotAffectTheOthers() {
         try (ManualLoop manual = new ManualLoop(null)) {
             EventLoop loop = manual.loop();
             AtomicInteger ran = new AtomicInteger();
@@ -244,7 +244,7 @@ class EventLoopTest {
     }
 
     @Test
-    void whatTheFlushThrowsDoesNotEndTheLoop() throws Exception {
+    void aFailingFlushDoesNotEndTheLoop() throws Exception {
         AtomicInteger flushes = new AtomicInteger();
         try (EventLoop loop = started(() -> {
             flushes.incrementAndGet();
@@ -266,9 +266,9 @@ class EventLoopTest {
                 "test-loop",
                 null,
                 () -> {
-                    // The constructor reads the clock first, then the first iteration.
+                    // The constructor makes the first clock reading, and the first iteration makes the second.
                     if (readings.incrementAndGet() == 2) {
-                        throw new OutOfMemoryError("as if");
+                        throw new OutOfMemoryError("injected");
                     }
                     return System.nanoTime();
                 },
@@ -288,7 +288,7 @@ class EventLoopTest {
     }
 
     @Test
-    void whatTheStartThrowsDoesNotEndTheLoop() throws Exception {
+    void aFailingStartCallbackDoesNotEndTheLoop() throws Exception {
         EventLoop loop = new EventLoop(
                 "test-loop",
                 null,
@@ -306,7 +306,7 @@ class EventLoopTest {
     }
 
     @Test
-    void tickersAreToldOfTheTimeFiftyTimesASecond() {
+    void tickersRunFiftyTimesASecond() {
         try (ManualLoop manual = new ManualLoop(null)) {
             List<Long> ticks = new ArrayList<>();
             EventLoop.Ticker ticker = ticks::add;
@@ -329,12 +329,14 @@ class EventLoopTest {
             CountDownLatch ticked = new CountDownLatch(10);
             loop.execute(() -> loop.addTicker(now -> ticked.countDown()));
             assertThat(ticked.await(20, TimeUnit.SECONDS)).isTrue();
-            assertThat(iterations.get() - before).as("about one for each tick").isLessThan(200);
+            assertThat(iterations.get() - before)
+                    .as("iterations during ten ticks")
+                    .isLessThan(200);
         }
     }
 
     @Test
-    void timeStandsStillWithinAnIteration() {
+    void theTimeIsConstantWithinAnIteration() {
         try (ManualLoop manual = new ManualLoop(null)) {
             manual.advance(Duration.ofMillis(7));
             manual.run(() -> assertThat(manual.loop().nowNanos()).isEqualTo(manual.nanos()));
@@ -351,7 +353,7 @@ class EventLoopTest {
     }
 
     @Test
-    void itTellsHowLongItHasWaitedForWork() throws Exception {
+    void aLoopReportsHowLongItHasWaitedForWork() throws Exception {
         EventLoop loop = new EventLoop("test-loop", null, System::currentTimeMillis, new NoNetwork());
         long began = System.nanoTime();
         loop.start();
@@ -375,7 +377,7 @@ class EventLoopTest {
     }
 
     @Test
-    void aTickerThatRemovesItselfTakesNobodysTurn() {
+    void aTickerThatRemovesItselfDoesNotSkipTheNextTicker() {
         try (ManualLoop manual = new ManualLoop(null)) {
             AtomicInteger ticks = new AtomicInteger();
             manual.loop().addTicker(new EventLoop.Ticker() {

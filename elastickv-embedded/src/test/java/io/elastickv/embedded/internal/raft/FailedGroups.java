@@ -1,12 +1,12 @@
 package io.elastickv.embedded.internal.raft;
 
-/** Lets replicas fail as they do when something is thrown that they cannot handle. */
+/** Lets tests in other packages fail a replica, as an unrecoverable error would. */
 public final class FailedGroups {
 
     private FailedGroups() {}
 
-    /** On the loop of the group. */
+    /** Fails the replica. Must be called on the group's event loop. */
     public static void fail(ReplicaGroup group) {
-        group.fail("a test wants it", new OutOfMemoryError("as if"));
+        group.fail("a test injected this failure", new OutOfMemoryError("injected"));
     }
 }

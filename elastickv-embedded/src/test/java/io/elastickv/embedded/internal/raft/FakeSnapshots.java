@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Copies of a state that exist in name only; the test says what becomes of captures and fetches. */
+/** Checkpoints and snapshots without any data. The test decides the outcome of each capture and fetch. */
 public final class FakeSnapshots implements GroupSnapshots {
 
-    /** How many copies are kept. */
+    /** The number of checkpoints to keep. */
     int retained = 2;
 
-    /** What a capture or a write fails with. */
+    /** If not null, the exception that {@link #capture} throws. */
     @Nullable
     RuntimeException captureFailure;
 
@@ -28,7 +28,7 @@ public final class FakeSnapshots implements GroupSnapshots {
     int openCaptures;
     int cancelled;
 
-    /** A fetch that was asked for. */
+    /** A fetch that the replica requested. */
     record Fetch(String node, long leastIndex, FetchCallback callback) {}
 
     @Override
@@ -84,7 +84,7 @@ public final class FakeSnapshots implements GroupSnapshots {
         return leased;
     }
 
-    /** A state as of {@code index} that came from elsewhere. */
+    /** A snapshot at {@code index} that was received from another replica. */
     static final class Arrived implements Incoming {
 
         private final Snapshot snapshot;

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Real files whose syncs wait while the gate is shut, and fail once the disk is broken. */
+/** Real files whose syncs block while the gate is shut, and fail after {@link #breakDown}. */
 final class GatedFiles implements NodeFiles {
 
     private final NodeFiles files = NodeFiles.system();
@@ -28,7 +28,7 @@ final class GatedFiles implements NodeFiles {
         notifyAll();
     }
 
-    /** Whether a sync stands at the gate. */
+    /** Returns whether a sync is blocked at the gate. */
     synchronized boolean hasWaiting() {
         return waiting;
     }

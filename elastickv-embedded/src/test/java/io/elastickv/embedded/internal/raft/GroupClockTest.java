@@ -19,16 +19,19 @@ class GroupClockTest {
     }
 
     @Test
-    void runsOnFromTheLogsTimeWhereTheWallClockIsBehind() {
+    void continuesFromTheLogTimeWhenTheWallClockIsBehind() {
         clock.observe(5_000, wall.get(), 0);
         assertThat(clock.millis(wall.get(), 0)).isEqualTo(5_000);
         assertThat(clock.millis(wall.get(), 160_000_000)).isEqualTo(5_150);
         assertThat(clock.aheadMillis()).isEqualTo(4_150);
     }
 
-    /** The log of a leader whose clock was an hour ahead; everything that goes into it is stamped with this clock. */
+    /**
+     * An earlier leader's clock was an hour ahead. The group clock also stamps all new entries, so the log time stays
+     * ahead of the wall clock unless the group clock runs slower.
+     */
     @Test
-    void returnsToTheWallClockThoughThatNeverCatchesUpByItself() {
+    void slowsDownUntilTheWallClockCatchesUp() {
         long hour = 3_600_000;
         clock.observe(wall.get() + hour, wall.get(), 0);
         long before = clock.millis(wall.get(), 0);
@@ -45,7 +48,7 @@ class GroupClockTest {
     }
 
     @Test
-    void returnsToTheWallClockOnceThatHasCaughtUp() {
+    void followsTheWallClockAfterItJumpsAhead() {
         clock.observe(5_000, wall.get(), 0);
         wall.set(6_000);
         assertThat(clock.millis(wall.get(), 500_000_000)).isEqualTo(6_000);

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** An event loop without a thread, on a clock that stands still: the test runs it and moves the clock. */
+/** An event loop without a thread. The test runs the loop and advances its clock. */
 public final class ManualLoop implements AutoCloseable {
 
     private static final long STEP_NANOS = 5_000_000;
@@ -32,7 +32,7 @@ public final class ManualLoop implements AutoCloseable {
         return wallMillis;
     }
 
-    /** Does all that there is to do now. */
+    /** Runs the loop until it has no more work. */
     public void run() {
         boolean more = true;
         while (more) {
@@ -40,13 +40,13 @@ public final class ManualLoop implements AutoCloseable {
         }
     }
 
-    /** Runs {@code task} on the loop, and all that follows from it. */
+    /** Runs {@code task} on the loop, and then all work that results from it. */
     public void run(Runnable task) {
         loop.execute(task);
         run();
     }
 
-    /** Lets time pass in small steps, with everything that is due in between. */
+    /** Advances the clock in small steps, and runs the work that is due after each step. */
     public void advance(Duration time) {
         long end = nanos + time.toNanos();
         while (nanos < end) {
@@ -57,8 +57,8 @@ public final class ManualLoop implements AutoCloseable {
     }
 
     /**
-     * Runs the loop until another thread, such as the log's, has brought about {@code condition}; the clock stands
-     * still.
+     * Runs the loop until another thread, such as the log writer, has made {@code condition} true. The clock does not
+     * advance.
      */
     public void runUntil(BooleanSupplier condition) {
         await().pollInSameThread()

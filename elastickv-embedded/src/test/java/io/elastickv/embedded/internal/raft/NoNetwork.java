@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.raft;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** The surroundings of a loop that has nothing but its tasks. */
+/** The environment of an event loop that only runs tasks and has no connections. */
 public final class NoNetwork implements EventLoop.Surroundings {
     private final Runnable onStart;
     private final Runnable onSend;
@@ -12,7 +12,10 @@ public final class NoNetwork implements EventLoop.Surroundings {
         this(() -> {}, () -> {});
     }
 
-    /** Calls {@code onSend} whenever messages may leave. */
+    /**
+     * Creates an instance that calls {@code onStart} when the loop starts, and {@code onSend} whenever it flushes
+     * messages.
+     */
     NoNetwork(Runnable onStart, Runnable onSend) {
         this.onStart = onStart;
         this.onSend = onSend;

@@ -5,30 +5,30 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Callbacks that keep what they were told as text; a second answer stands there too. */
+/** Creates callbacks that record every outcome as text, so a duplicate outcome is visible too. */
 final class Outcomes {
 
-    private final List<String> told = new ArrayList<>();
+    private final List<String> recorded = new ArrayList<>();
 
-    List<String> told() {
-        return told;
+    List<String> recorded() {
+        return recorded;
     }
 
     ProposalCallback proposal(String name) {
         return new ProposalCallback() {
             @Override
             public void applied(Object result) {
-                told.add(name + " applied " + result);
+                recorded.add(name + " applied " + result);
             }
 
             @Override
             public void notProposed(Refusal reason, String leaderHint) {
-                told.add(name + " not proposed " + reason + " " + leaderHint);
+                recorded.add(name + " not proposed " + reason + " " + leaderHint);
             }
 
             @Override
             public void unknown() {
-                told.add(name + " unknown");
+                recorded.add(name + " unknown");
             }
         };
     }
@@ -37,12 +37,12 @@ final class Outcomes {
         return new ReadCallback() {
             @Override
             public void ready(long leaderWallMillis) {
-                told.add(name + " ready");
+                recorded.add(name + " ready");
             }
 
             @Override
             public void failed(ProposalCallback.Refusal reason, String leaderHint) {
-                told.add(name + " failed " + reason + " " + leaderHint);
+                recorded.add(name + " failed " + reason + " " + leaderHint);
             }
         };
     }

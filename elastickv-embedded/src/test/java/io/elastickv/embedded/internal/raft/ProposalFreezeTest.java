@@ -21,7 +21,7 @@ class ProposalFreezeTest {
     @TempDir
     Path directory;
 
-    private final List<String> told = new ArrayList<>();
+    private final List<String> recorded = new ArrayList<>();
     private long token = -1;
 
     private ReplicaFixture three() {
@@ -37,12 +37,12 @@ class ProposalFreezeTest {
             @Override
             public void frozen(long freezeToken, long index, long term) {
                 token = freezeToken;
-                told.add(name + " frozen at " + index + " in " + term);
+                recorded.add(name + " frozen at " + index + " in " + term);
             }
 
             @Override
             public void broken(String reason) {
-                told.add(name + " broken: " + reason);
+                recorded.add(name + " broken: " + reason);
             }
         };
     }
@@ -62,23 +62,23 @@ class ProposalFreezeTest {
         try (ReplicaFixture replica = alone()) {
             replica.elect();
             freeze(replica, "f");
-            assertThat(told).containsExactly("f frozen at 1 in 1");
+            assertThat(recorded).containsExactly("f frozen at 1 in 1");
             replica.manual.run(() -> replica.propose("a"));
             replica.manual.run(() -> replica.group.read(replica.outcomes.read("r")));
-            replica.manual.runUntil(() -> replica.outcomes.told().contains("r ready"));
+            replica.manual.runUntil(() -> replica.outcomes.recorded().contains("r ready"));
             replica.manual.advance(Duration.ofMillis(490));
-            assertThat(replica.outcomes.told()).containsExactly("r ready");
+            assertThat(replica.outcomes.recorded()).containsExactly("r ready");
             assertThat(replica.group.status().lastIndex()).isEqualTo(1);
 
             assertThat(thaw(replica, token)).isTrue();
-            replica.manual.runUntil(() -> replica.outcomes.told().size() == 2);
-            assertThat(replica.outcomes.told()).contains("a applied result of a at 2");
-            assertThat(told).hasSize(1);
+            replica.manual.runUntil(() -> replica.outcomes.recorded().size() == 2);
+            assertThat(replica.outcomes.recorded()).contains("a applied result of a at 2");
+            assertThat(recorded).hasSize(1);
         }
     }
 
     @Test
-    void itIsFrozenOnlyWhenAllThatIsInTheLogIsApplied() {
+    void aFreezeStartsOnlyWhenTheWholeLogIsApplied() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             replica.manual.run(() -> replica.propose("a"));
@@ -86,40 +86,40 @@ class ProposalFreezeTest {
             freeze(replica, "f");
             replica.manual.run(() -> replica.propose("b"));
             replica.manual.advance(Duration.ofMillis(100));
-            assertThat(told).isEmpty();
+            assertThat(recorded).isEmpty();
             replica.acknowledge("n2");
-            replica.manual.runUntil(() -> !told.isEmpty());
-            assertThat(told).containsExactly("f frozen at 2 in 1");
+            replica.manual.runUntil(() -> !recorded.isEmpty());
+            assertThat(recorded).containsExactly("f frozen at 2 in 1");
             assertThat(replica.applied).containsExactly("a");
         }
     }
 
     @Test
-    void itEndsByItselfWhenItsTimeIsUp() {
+    void aFreezeExpires() {
         try (ReplicaFixture replica = alone()) {
             replica.elect();
             freeze(replica, "f");
             replica.manual.run(() -> replica.propose("a"));
             replica.manual.advance(Duration.ofMillis(520));
-            replica.manual.runUntil(() -> !replica.outcomes.told().isEmpty());
-            assertThat(told).containsExactly("f frozen at 1 in 1", "f broken: the freeze has timed out");
+            replica.manual.runUntil(() -> !replica.outcomes.recorded().isEmpty());
+            assertThat(recorded).containsExactly("f frozen at 1 in 1", "f broken: the freeze has timed out");
             assertThat(thaw(replica, token)).isFalse();
         }
     }
 
     @Test
-    void itEndsByItselfWhenTheLogDoesNotComeToRest() {
+    void aFreezeFailsIfTheLogIsNotAppliedInTime() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             replica.manual.run(() -> replica.propose("a"));
             freeze(replica, "f");
             replica.manual.advance(Duration.ofMillis(520));
-            assertThat(told).containsExactly("f broken: the pending log entries were not applied in time");
+            assertThat(recorded).containsExactly("f broken: the pending log entries were not applied in time");
         }
     }
 
     @Test
-    void aThawThatComesTooLateSaysSo() {
+    void aLateThawReturnsFalse() {
         try (ReplicaFixture replica = alone()) {
             replica.elect();
             freeze(replica, "f");
@@ -128,13 +128,13 @@ class ProposalFreezeTest {
             freeze(replica, "g");
             assertThat(thaw(replica, first)).isFalse();
             assertThat(thaw(replica, token)).isTrue();
-            assertThat(told)
+            assertThat(recorded)
                     .containsExactly("f frozen at 1 in 1", "f broken: the freeze has timed out", "g frozen at 1 in 1");
         }
     }
 
     @Test
-    void itEndsWithTheLeadership() {
+    void aFreezeEndsWhenTheLeadershipIsLost() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             freeze(replica, "f");
@@ -148,21 +148,21 @@ class ProposalFreezeTest {
                             replica.group.status().term(),
                             last));
             replica.manual.runUntil(() -> replica.group.status().role() == Role.FOLLOWER);
-            replica.manual.runUntil(() -> !replica.outcomes.told().isEmpty());
-            assertThat(told).containsExactly("f frozen at 1 in 1", "f broken: the leadership changed");
-            assertThat(replica.outcomes.told()).containsExactly("a not proposed NOT_LEADER n2");
+            replica.manual.runUntil(() -> !replica.outcomes.recorded().isEmpty());
+            assertThat(recorded).containsExactly("f frozen at 1 in 1", "f broken: the leadership changed");
+            assertThat(replica.outcomes.recorded()).containsExactly("a not proposed NOT_LEADER n2");
             assertThat(thaw(replica, token)).isFalse();
         }
     }
 
     @Test
-    void onlyALeaderFreezesAndForOneAtATime() {
+    void onlyALeaderFreezesAndOnlyOneFreezeIsActive() {
         try (ReplicaFixture replica = three()) {
             freeze(replica, "follower");
             replica.elect();
             freeze(replica, "f");
             freeze(replica, "g");
-            assertThat(told)
+            assertThat(recorded)
                     .containsExactly(
                             "follower broken: the replica does not lead",
                             "f frozen at 1 in 1",
@@ -172,16 +172,16 @@ class ProposalFreezeTest {
     }
 
     @Test
-    void itEndsWithTheReplica() {
+    void aFreezeEndsWhenTheReplicaCloses() {
         try (ReplicaFixture replica = alone()) {
             replica.elect();
             freeze(replica, "f");
             replica.manual.run(() -> replica.propose("a"));
             replica.manual.run(replica.group::close);
-            assertThat(told).containsExactly("f frozen at 1 in 1", "f broken: the replica serves no more");
-            assertThat(replica.outcomes.told()).containsExactly("a not proposed FAILED null");
+            assertThat(recorded).containsExactly("f frozen at 1 in 1", "f broken: the replica serves no more");
+            assertThat(replica.outcomes.recorded()).containsExactly("a not proposed FAILED null");
             freeze(replica, "g");
-            assertThat(told).last().isEqualTo("g broken: the replica serves no more");
+            assertThat(recorded).last().isEqualTo("g broken: the replica serves no more");
         }
     }
 }

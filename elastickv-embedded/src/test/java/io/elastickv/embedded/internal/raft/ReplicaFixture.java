@@ -21,7 +21,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replica of n1 on a real log, among voters that the test plays: what it sends is kept, what they say is made up.
+ * The replica n1 on a real log. The fixture records the messages that n1 sends, and the test supplies the messages of
+ * the other voters.
  */
 public final class ReplicaFixture implements AutoCloseable {
 
@@ -42,7 +43,7 @@ public final class ReplicaFixture implements AutoCloseable {
     final FakeSnapshots snapshots = new FakeSnapshots();
     final Outcomes outcomes = new Outcomes();
 
-    /** What the transport and the state machine do besides taking note. */
+    /** Hooks that run before the transport records a message, and before the state machine records a command. */
     Runnable onSend = () -> {};
 
     Runnable onApply = () -> {};
@@ -130,7 +131,9 @@ public final class ReplicaFixture implements AutoCloseable {
         group.propose(Outcomes.bytes(command), outcomes.proposal(command));
     }
 
-    /** Lets n1 win an election, with the vote of n2 if it is not alone, and commit the entry that opens its term. */
+    /**
+     * Lets n1 win an election and commit the first entry of its term. If the group has other voters, n2 votes for n1.
+     */
     public void elect() {
         manual.run(group.leadership()::campaign);
         if (voters > 1) {
@@ -148,7 +151,7 @@ public final class ReplicaFixture implements AutoCloseable {
         sent.clear();
     }
 
-    /** {@code peer} says that it has, on disk, all that the leader has. */
+    /** Makes {@code peer} acknowledge the leader's whole log as durable. */
     public void acknowledge(String peer) {
         long last = group.status().lastIndex();
         long round = sent.stream()
@@ -180,7 +183,7 @@ public final class ReplicaFixture implements AutoCloseable {
                 .message());
     }
 
-    /** An append of n2, leader of {@code term}, as its commands from {@code prevIndex} + 1 on. */
+    /** Returns an append from the leader of {@code term}, whose entries start at {@code prevIndex + 1}. */
     public static RaftMessage.AppendRequest append(
             long term, long prevIndex, long prevTerm, long commitIndex, LogEntry... entries) {
         return new RaftMessage.AppendRequest(term, prevIndex, prevTerm, commitIndex, 0, List.of(entries));

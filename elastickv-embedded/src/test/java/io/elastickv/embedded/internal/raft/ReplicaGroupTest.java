@@ -36,12 +36,12 @@ class ReplicaGroupTest {
     Path directory;
 
     @BeforeEach
-    void silence() {
+    void disableLogging() {
         LOGGER.setLevel(Level.OFF);
     }
 
     @AfterEach
-    void speakAgain() {
+    void restoreLogging() {
         LOGGER.setLevel(null);
     }
 
@@ -68,9 +68,10 @@ class ReplicaGroupTest {
             for (int i = 0; i < 5000; i++) {
                 replica.propose("c" + i);
             }
-            replica.manual.runUntil(() -> replica.outcomes.told().size() == 5000);
+            replica.manual.runUntil(() -> replica.outcomes.recorded().size() == 5000);
             for (int i = 0; i < 5000; i++) {
-                assertThat(replica.outcomes.told().get(i)).isEqualTo("c%d applied result of c%d at %d", i, i, i + 2);
+                assertThat(replica.outcomes.recorded().get(i))
+                        .isEqualTo("c%d applied result of c%d at %d", i, i, i + 2);
             }
             assertThat(replica.applied).hasSize(5000);
             assertThat(replica.leaders).last().isEqualTo("n1 in 1");
@@ -78,7 +79,7 @@ class ReplicaGroupTest {
     }
 
     @Test
-    void aVoteLeavesOnlyWhenItIsDurable() {
+    void aVoteIsSentOnlyWhenItIsDurable() {
         try (ReplicaFixture replica = three()) {
             replica.files.shut();
             replica.receive("n2", new VoteRequest(4, 0, 0, true));
@@ -91,7 +92,7 @@ class ReplicaGroupTest {
     }
 
     @Test
-    void aFollowerAcknowledgesOnlyWhatIsDurable() {
+    void aFollowerAcknowledgesOnlyDurableEntries() {
         try (ReplicaFixture replica = three()) {
             replica.receive("n2", append(1, 0, 0, 0));
             replica.awaitSent("n2", AppendResponse.class);
@@ -119,17 +120,17 @@ class ReplicaGroupTest {
             replica.manual.run(() -> replica.propose("a"));
             AppendRequest request = replica.awaitSent("n2", AppendRequest.class);
             assertThat(request.entries())
-                    .as("sent before it is on the own disk")
+                    .as("entries sent before the leader has synced them")
                     .hasSize(1);
             replica.acknowledge("n2");
             replica.manual.runUntil(replica.files::hasWaiting);
             replica.manual.run();
-            assertThat(replica.outcomes.told())
-                    .as("one of three has it on disk")
+            assertThat(replica.outcomes.recorded())
+                    .as("outcomes while only one of three replicas has synced the entry")
                     .isEmpty();
             replica.files.open();
-            replica.manual.runUntil(() -> !replica.outcomes.told().isEmpty());
-            assertThat(replica.outcomes.told()).containsExactly("a applied result of a at 2");
+            replica.manual.runUntil(() -> !replica.outcomes.recorded().isEmpty());
+            assertThat(replica.outcomes.recorded()).containsExactly("a applied result of a at 2");
         }
     }
 
@@ -141,46 +142,46 @@ class ReplicaGroupTest {
             replica.manual.runUntil(
                     () -> replica.log.group(ReplicaFixture.GROUP).lastIndex() == 2);
             replica.manual.run();
-            assertThat(replica.outcomes.told()).isEmpty();
+            assertThat(replica.outcomes.recorded()).isEmpty();
             replica.acknowledge("n3");
-            replica.manual.runUntil(() -> !replica.outcomes.told().isEmpty());
-            assertThat(replica.outcomes.told()).containsExactly("a applied result of a at 2");
+            replica.manual.runUntil(() -> !replica.outcomes.recorded().isEmpty());
+            assertThat(replica.outcomes.recorded()).containsExactly("a applied result of a at 2");
         }
     }
 
     @Test
-    void aReplicaThatDoesNotLeadProposesNothingAndSaysWhoLeads() {
+    void aFollowerRejectsProposalsAndNamesTheLeader() {
         try (ReplicaFixture replica = three()) {
             replica.manual.run(() -> replica.propose("early"));
             replica.receive("n2", append(1, 0, 0, 0));
             replica.manual.run(() -> replica.propose("late"));
-            assertThat(replica.outcomes.told())
+            assertThat(replica.outcomes.recorded())
                     .containsExactly("early not proposed NOT_LEADER null", "late not proposed NOT_LEADER n2");
         }
     }
 
     @Test
-    void whoLosesTheLeadershipDoesNotKnowWhatBecomesOfItsProposals() {
+    void aDeposedLeaderReportsItsProposalsAsUnknown() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             replica.manual.run(() -> {
                 replica.propose("a");
                 replica.propose("b");
             });
-            assertThat(replica.outcomes.told()).isEmpty();
+            assertThat(replica.outcomes.recorded()).isEmpty();
             replica.receive("n2", append(9, 1, 1, 1));
-            assertThat(replica.outcomes.told()).containsExactly("a unknown", "b unknown");
+            assertThat(replica.outcomes.recorded()).containsExactly("a unknown", "b unknown");
             replica.manual.run(() -> replica.propose("c"));
-            assertThat(replica.outcomes.told()).last().isEqualTo("c not proposed NOT_LEADER n2");
-            // Whatever happens to them later, they are not answered again.
+            assertThat(replica.outcomes.recorded()).last().isEqualTo("c not proposed NOT_LEADER n2");
+            // The proposals receive no second outcome, even if they are committed later.
             replica.receive("n2", append(9, 2, 1, 2, command(3, 9, "x")));
             replica.manual.runUntil(() -> replica.applied.contains("a"));
-            assertThat(replica.outcomes.told()).hasSize(3);
+            assertThat(replica.outcomes.recorded()).hasSize(3);
         }
     }
 
     @Test
-    void tooMuchUncommittedIsRefusedAsOverload() {
+    void proposalsBeyondTheUncommittedLimitAreRejectedAsOverload() {
         try (ReplicaFixture replica = new ReplicaFixture(
                 directory,
                 config -> withMaxUncommitted(config, 10, config.maxUncommittedBytes()),
@@ -194,11 +195,11 @@ class ReplicaGroupTest {
                 int number = i;
                 replica.manual.run(() -> replica.propose("c" + number));
             }
-            assertThat(replica.outcomes.told())
+            assertThat(replica.outcomes.recorded())
                     .containsExactly("c10 not proposed OVERLOADED null", "c11 not proposed OVERLOADED null");
             replica.acknowledge("n2");
-            replica.manual.runUntil(() -> replica.outcomes.told().size() == 12);
-            assertThat(replica.outcomes.told().stream().filter(told -> told.contains("applied")))
+            replica.manual.runUntil(() -> replica.outcomes.recorded().size() == 12);
+            assertThat(replica.outcomes.recorded().stream().filter(recorded -> recorded.contains("applied")))
                     .hasSize(10);
         }
     }
@@ -234,12 +235,15 @@ class ReplicaGroupTest {
                 replica.propose("small");
                 replica.group.propose(new byte[2 << 20], replica.outcomes.proposal("large"));
             });
-            assertThat(replica.outcomes.told()).singleElement().asString().startsWith("large not proposed OVERLOADED");
+            assertThat(replica.outcomes.recorded())
+                    .singleElement()
+                    .asString()
+                    .startsWith("large not proposed OVERLOADED");
         }
     }
 
     @Test
-    void whatComesWhileTheLeadershipIsHandedOverWaitsForTheNextLeader() {
+    void requestsDuringATransferWaitForTheNextLeader() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             replica.manual.run(() -> replica.group
@@ -252,9 +256,11 @@ class ReplicaGroupTest {
                 replica.propose("b");
                 replica.group.read(replica.outcomes.read("r"));
             });
-            assertThat(replica.outcomes.told()).as("n2 does not lead yet").isEmpty();
+            assertThat(replica.outcomes.recorded())
+                    .as("outcomes before n2 has become the leader")
+                    .isEmpty();
             replica.receive("n2", append(2, 1, 1, 1, noop(2, 2)));
-            assertThat(replica.outcomes.told())
+            assertThat(replica.outcomes.recorded())
                     .containsExactly("a not proposed NOT_LEADER n2", "b not proposed NOT_LEADER n2");
             assertThat(replica.hasSent("n2", RaftMessage.ReadIndexRequest.class))
                     .isTrue();
@@ -262,7 +268,7 @@ class ReplicaGroupTest {
     }
 
     @Test
-    void whoWaitsForTheNextLeaderIsToldThatThereIsNoneBeforeLong() {
+    void requestsThatWaitForTheNextLeaderFailAfterAShortTime() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             replica.manual.run(() -> replica.group
@@ -274,9 +280,9 @@ class ReplicaGroupTest {
                 replica.group.read(replica.outcomes.read("r"));
             });
             replica.manual.advance(Duration.ofMillis(100));
-            assertThat(replica.outcomes.told()).isEmpty();
+            assertThat(replica.outcomes.recorded()).isEmpty();
             replica.manual.advance(Duration.ofMillis(200));
-            assertThat(replica.outcomes.told())
+            assertThat(replica.outcomes.recorded())
                     .containsExactlyInAnyOrder("a not proposed NOT_LEADER null", "r failed NOT_LEADER null");
         }
     }
@@ -290,7 +296,7 @@ class ReplicaGroupTest {
             }
             replica.manual.run();
             replica.acknowledge("n2");
-            replica.manual.runUntil(() -> replica.outcomes.told().size() == 2500);
+            replica.manual.runUntil(() -> replica.outcomes.recorded().size() == 2500);
             long last = replica.group.status().lastIndex();
             List<Boolean> handedOver = new ArrayList<>();
             replica.manual.run(() -> {
@@ -303,7 +309,7 @@ class ReplicaGroupTest {
     }
 
     @Test
-    void theLeaderToBeOfANewbornGroupAsksAgainWithinMilliseconds() {
+    void theCandidateOfANewGroupRepeatsItsPreVoteWithinMilliseconds() {
         try (ReplicaFixture replica = three()) {
             replica.manual.run(replica.group.leadership()::campaignAtBirth);
             replica.awaitSent("n2", RaftMessage.PreVoteRequest.class);
@@ -318,7 +324,7 @@ class ReplicaGroupTest {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             replica.manual.run(() -> {
-                // Its node is back, but not it: its directory was lost.
+                // The node n3 returns without its replica, because it has lost its data directory.
                 replica.group.peerReachable("n3", false);
                 replica.group.peerReachable("n3", true);
                 assertThat(replica.group.leadership().transferTo("n3", Long.MAX_VALUE))
@@ -327,7 +333,7 @@ class ReplicaGroupTest {
                         .isFalse();
             });
             replica.manual.run(() -> replica.propose("a"));
-            assertThat(replica.outcomes.told()).isEmpty();
+            assertThat(replica.outcomes.recorded()).isEmpty();
         }
     }
 
@@ -350,16 +356,16 @@ class ReplicaGroupTest {
                 replica.group.read(replica.outcomes.read("r1"));
                 replica.group.read(replica.outcomes.read("r2"));
             });
-            assertThat(replica.outcomes.told()).isEmpty();
+            assertThat(replica.outcomes.recorded()).isEmpty();
             assertThat(replica.group.freshAsOfNanos()).isEqualTo(Long.MIN_VALUE);
             long askedAt = replica.manual.nanos();
             AppendRequest round = replica.lastSent("n2", AppendRequest.class);
             replica.receive("n2", new AppendResponse(1, round.round() - 1, true, 1, 1, 0, 0, 0));
-            assertThat(replica.outcomes.told())
-                    .as("an answer to an earlier round")
+            assertThat(replica.outcomes.recorded())
+                    .as("outcomes after a response to an earlier ReadIndex round")
                     .isEmpty();
             replica.receive("n2", new AppendResponse(1, round.round(), true, 1, 1, 0, 0, 0));
-            assertThat(replica.outcomes.told()).containsExactly("r1 ready", "r2 ready");
+            assertThat(replica.outcomes.recorded()).containsExactly("r1 ready", "r2 ready");
             assertThat(replica.group.freshAsOfNanos()).isEqualTo(askedAt);
         }
     }
@@ -372,11 +378,13 @@ class ReplicaGroupTest {
             replica.manual.run(() -> replica.group.read(replica.outcomes.read("r")));
             RaftMessage.ReadIndexRequest request = replica.lastSent("n2", RaftMessage.ReadIndexRequest.class);
             replica.receive("n2", new RaftMessage.ReadIndexResponse(1, request.context(), 3, 1234, true));
-            assertThat(replica.outcomes.told()).as("entry 3 is not here").isEmpty();
+            assertThat(replica.outcomes.recorded())
+                    .as("outcomes before entry 3 has arrived")
+                    .isEmpty();
             replica.receive("n2", append(1, 2, 1, 3, command(3, 1, "b")));
-            replica.manual.runUntil(() -> !replica.outcomes.told().isEmpty());
+            replica.manual.runUntil(() -> !replica.outcomes.recorded().isEmpty());
             assertThat(replica.applied).containsExactly("a", "b");
-            assertThat(replica.outcomes.told()).containsExactly("r ready");
+            assertThat(replica.outcomes.recorded()).containsExactly("r ready");
         }
     }
 
@@ -384,7 +392,7 @@ class ReplicaGroupTest {
     void aReadWithoutLeaderFailsAtOnce() {
         try (ReplicaFixture replica = three()) {
             replica.manual.run(() -> replica.group.read(replica.outcomes.read("r")));
-            assertThat(replica.outcomes.told()).containsExactly("r failed NOT_LEADER null");
+            assertThat(replica.outcomes.recorded()).containsExactly("r failed NOT_LEADER null");
         }
     }
 
@@ -394,7 +402,7 @@ class ReplicaGroupTest {
             replica.elect();
             replica.manual.run(() -> replica.group.read(replica.outcomes.read("r")));
             replica.receive("n2", append(9, 1, 1, 1));
-            assertThat(replica.outcomes.told()).containsExactly("r failed NOT_LEADER n2");
+            assertThat(replica.outcomes.recorded()).containsExactly("r failed NOT_LEADER n2");
         }
     }
 
@@ -407,13 +415,13 @@ class ReplicaGroupTest {
                 replica.propose("a");
             });
             replica.manual.advance(Duration.ofSeconds(5));
-            assertThat(replica.outcomes.told()).containsExactlyInAnyOrder("r failed NOT_LEADER n1", "a unknown");
+            assertThat(replica.outcomes.recorded()).containsExactlyInAnyOrder("r failed NOT_LEADER n1", "a unknown");
             assertThat(replica.group.status().role()).isNotEqualTo(Role.LEADER);
         }
     }
 
     @Test
-    void aBrokenDiskFailsAllThatWaitsAndStopsTheReplica() {
+    void aBrokenDiskFailsAllPendingRequestsAndStopsTheReplica() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             replica.files.shut();
@@ -425,25 +433,23 @@ class ReplicaGroupTest {
             replica.sent.clear();
             replica.files.breakDown();
             replica.manual.runUntil(() -> replica.group.status().failed());
-            assertThat(replica.outcomes.told()).containsExactlyInAnyOrder("a unknown", "r failed FAILED null");
+            assertThat(replica.outcomes.recorded()).containsExactlyInAnyOrder("a unknown", "r failed FAILED null");
             assertThat(replica.failures).singleElement().asString().startsWith("the write-ahead log failed: ");
             replica.manual.run(() -> {
                 replica.propose("b");
                 replica.group.read(replica.outcomes.read("s"));
             });
-            assertThat(replica.outcomes.told()).contains("b not proposed FAILED null", "s failed FAILED null");
+            assertThat(replica.outcomes.recorded()).contains("b not proposed FAILED null", "s failed FAILED null");
             replica.receive("n2", new VoteRequest(20, 100, 20, true));
             replica.receive("n2", append(21, 0, 0, 0, noop(1, 21)));
             replica.manual.advance(Duration.ofSeconds(5));
-            assertThat(replica.sent)
-                    .as("it neither votes nor acknowledges nor campaigns")
-                    .isEmpty();
+            assertThat(replica.sent).as("messages sent by the failed replica").isEmpty();
             assertThat(replica.failures).hasSize(1);
         }
     }
 
     @Test
-    void anAcknowledgementThatWaitedForABrokenDiskNeverLeaves() {
+    void anAcknowledgementThatWaitedForABrokenDiskIsNeverSent() {
         try (ReplicaFixture replica = three()) {
             replica.receive("n2", append(1, 0, 0, 0));
             replica.awaitSent("n2", AppendResponse.class);
@@ -467,7 +473,7 @@ class ReplicaGroupTest {
                 directory, config -> config, options -> options.withMaxRecordBytes(1000), "n1", "n1")) {
             replica.elect();
             replica.manual.run(() -> replica.group.propose(new byte[2000], replica.outcomes.proposal("large")));
-            assertThat(replica.outcomes.told()).containsExactly("large unknown");
+            assertThat(replica.outcomes.recorded()).containsExactly("large unknown");
             assertThat(replica.failures).singleElement().asString().contains("maxRecordBytes");
             List<String> ran = new ArrayList<>();
             replica.manual.run(() -> ran.add("still alive"));
@@ -487,7 +493,7 @@ class ReplicaGroupTest {
                 replica.propose("b");
             });
             replica.manual.runUntil(() -> replica.group.status().failed());
-            assertThat(replica.outcomes.told()).containsExactly("a unknown", "b unknown");
+            assertThat(replica.outcomes.recorded()).containsExactly("a unknown", "b unknown");
             assertThat(replica.failures).containsExactly("the replica failed: cannot apply");
         }
     }
@@ -507,7 +513,7 @@ class ReplicaGroupTest {
     }
 
     @Test
-    void whoeverFailsOnAnAnswerHarmsNeitherTheReplicaNorTheNext() {
+    void aFailingCallbackAffectsNeitherTheReplicaNorOtherCallbacks() {
         try (ReplicaFixture replica = alone()) {
             replica.elect();
             replica.manual.run(() -> {
@@ -516,15 +522,15 @@ class ReplicaGroupTest {
                 replica.group.read(new Throwing());
                 replica.group.read(replica.outcomes.read("r"));
             });
-            replica.manual.runUntil(() -> replica.outcomes.told().size() == 2);
-            assertThat(replica.outcomes.told()).containsExactlyInAnyOrder("b applied result of b at 3", "r ready");
+            replica.manual.runUntil(() -> replica.outcomes.recorded().size() == 2);
+            assertThat(replica.outcomes.recorded()).containsExactlyInAnyOrder("b applied result of b at 3", "r ready");
             assertThat(replica.group.status().failed()).isFalse();
             replica.manual.run(() -> {
                 replica.group.propose(bytes("c"), new Throwing());
                 replica.propose("d");
                 replica.group.close();
             });
-            assertThat(replica.outcomes.told()).last().isEqualTo("d not proposed FAILED null");
+            assertThat(replica.outcomes.recorded()).last().isEqualTo("d not proposed FAILED null");
         }
     }
 
@@ -556,7 +562,7 @@ class ReplicaGroupTest {
     }
 
     @Test
-    void closingAnswersAllThatWaitsExactlyOnce() {
+    void closingCompletesEveryPendingRequestExactlyOnce() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             replica.manual.run(() -> {
@@ -571,7 +577,7 @@ class ReplicaGroupTest {
                 replica.propose("late");
                 replica.group.read(replica.outcomes.read("s"));
             });
-            assertThat(replica.outcomes.told())
+            assertThat(replica.outcomes.recorded())
                     .containsExactlyInAnyOrder(
                             "logged unknown",
                             "asked failed FAILED null",
@@ -581,14 +587,14 @@ class ReplicaGroupTest {
                             "s failed FAILED null");
             replica.acknowledge("n2");
             replica.manual.advance(Duration.ofSeconds(3));
-            assertThat(replica.outcomes.told()).hasSize(6);
+            assertThat(replica.outcomes.recorded()).hasSize(6);
             assertThat(replica.failures).isEmpty();
             assertThat(replica.group.progress()).isEmpty();
         }
     }
 
     @Test
-    void whoIsAnsweredMayAskAgainAtOnce() {
+    void aCallbackMayProposeAgain() {
         try (ReplicaFixture replica = alone()) {
             replica.elect();
             List<Object> results = new ArrayList<>();
@@ -626,22 +632,22 @@ class ReplicaGroupTest {
     }
 
     @Test
-    void aRestartAppliesWhatWasCommittedAgainFromTheLog() {
+    void aRestartReplaysTheCommittedEntries() {
         try (ReplicaFixture replica = alone()) {
             replica.elect();
             for (int i = 0; i < 3000; i++) {
                 replica.propose("c" + i);
             }
-            replica.manual.runUntil(() -> replica.outcomes.told().size() == 3000);
+            replica.manual.runUntil(() -> replica.outcomes.recorded().size() == 3000);
         }
         try (ReplicaFixture replica = alone()) {
             replica.elect();
             replica.manual.runUntil(() -> replica.applied.size() == 3000);
             assertThat(replica.applied).first().isEqualTo("c0");
             assertThat(replica.applied).last().isEqualTo("c2999");
-            assertThat(replica.outcomes.told()).isEmpty();
+            assertThat(replica.outcomes.recorded()).isEmpty();
             replica.manual.run(() -> replica.propose("d"));
-            replica.manual.runUntil(() -> !replica.outcomes.told().isEmpty());
+            replica.manual.runUntil(() -> !replica.outcomes.recorded().isEmpty());
             assertThat(replica.group.status().term()).isEqualTo(2);
         }
     }
@@ -734,7 +740,7 @@ class ReplicaGroupTest {
         }
     }
 
-    /** It can still be reached, and whoever had to wait for it would wait for an election. */
+    /** A closing node is still reachable. A transfer to that node would make clients wait for another election. */
     @Test
     void aPreferredLeaderThatIsBeingClosedGetsNothing() {
         try (ReplicaFixture replica =
@@ -754,7 +760,7 @@ class ReplicaGroupTest {
     }
 
     @Test
-    void whoWasToldToCampaignGoesOnUntilThereIsALeader() {
+    void aRequestedCampaignContinuesUntilThereIsALeader() {
         try (ReplicaFixture replica = three()) {
             replica.manual.run(replica.group.leadership()::campaign);
             assertThat(replica.hasSent("n2", RaftMessage.PreVoteRequest.class)).isTrue();
@@ -775,7 +781,7 @@ class ReplicaGroupTest {
     }
 
     @Test
-    void theStatusSaysWhatOthersMayKnow() {
+    void theStatusReflectsTheReplicasState() {
         try (ReplicaFixture replica = three()) {
             assertThat(replica.group.status()).isEqualTo(status(Role.FOLLOWER, 0, null, 0));
             replica.elect();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A lease is judged by the clock as it is then, not by that of the loop's turn. */
+/** Checks that leader leases use a fresh clock reading instead of the start time of the event-loop iteration. */
 class ReplicaLeaseTest {
 
     private static final Duration LEASE = Duration.ofMillis(500);
@@ -24,7 +24,7 @@ class ReplicaLeaseTest {
     Path directory;
 
     private ReplicaFixture replica;
-    /** For how long the process has stood still since the loop read the clock. */
+    /** The time for which the process has been paused since the event loop read the clock. */
     private long pausedNanos;
 
     @BeforeEach
@@ -59,22 +59,22 @@ class ReplicaLeaseTest {
     }
 
     @Test
-    void aReadIsServedInTheSameTurnAndNothingIsSent() {
+    void aReadIsServedInTheSameIterationWithoutMessages() {
         read();
-        assertThat(replica.outcomes.told()).containsExactly("it ready");
+        assertThat(replica.outcomes.recorded()).containsExactly("it ready");
         assertThat(replica.sent).isEmpty();
     }
 
     @Test
-    void afterAPauseWithinTheTurnTheOthersAreAsked() {
+    void aPauseWithinTheIterationForcesAReadIndexRound() {
         pausedNanos = LEASE.toNanos();
         read();
-        assertThat(replica.outcomes.told()).isEmpty();
+        assertThat(replica.outcomes.recorded()).isEmpty();
         assertThat(replica.sent).hasSize(2);
     }
 
     @Test
-    void aPromiseCountsFromWhenTheMessageWasThere() {
+    void aPromiseStartsWhenTheRequestIsProcessed() {
         long term = replica.group.status().term() + 1;
         replica.receive("n3", asking(term, 1));
         replica.manual.runUntil(

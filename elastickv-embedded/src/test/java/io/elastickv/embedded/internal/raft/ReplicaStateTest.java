@@ -39,16 +39,16 @@ class ReplicaStateTest {
     @TempDir
     Path directory;
 
-    private final List<String> told = new ArrayList<>();
+    private final List<String> recorded = new ArrayList<>();
     private final List<Runnable> background = new ArrayList<>();
 
     @BeforeEach
-    void silence() {
+    void disableLogging() {
         LOGGER.setLevel(Level.OFF);
     }
 
     @AfterEach
-    void speakAgain() {
+    void restoreLogging() {
         LOGGER.setLevel(null);
     }
 
@@ -68,12 +68,12 @@ class ReplicaStateTest {
         return new CheckpointCallback() {
             @Override
             public void saved(Snapshot snapshot) {
-                told.add(name + " saved " + snapshot.index() + " of term " + snapshot.term());
+                recorded.add(name + " saved " + snapshot.index() + " of term " + snapshot.term());
             }
 
             @Override
             public void failed(Throwable cause) {
-                told.add(name + " failed");
+                recorded.add(name + " failed");
             }
         };
     }
@@ -82,17 +82,17 @@ class ReplicaStateTest {
         return new MembershipCallback() {
             @Override
             public void committed() {
-                told.add(name + " committed");
+                recorded.add(name + " committed");
             }
 
             @Override
             public void refused(String reason) {
-                told.add(name + " refused");
+                recorded.add(name + " refused");
             }
 
             @Override
             public void unknown() {
-                told.add(name + " unknown");
+                recorded.add(name + " unknown");
             }
         };
     }
@@ -113,13 +113,13 @@ class ReplicaStateTest {
     // ---- checkpoints
 
     @Test
-    void aCheckpointHasWhatIsAppliedAndTheLogGoesUpToTheOlderOfTwo() {
+    void theLogIsCompactedUpToTheOlderOfTwoCheckpoints() {
         try (ReplicaFixture replica = alone()) {
             replica.elect();
             commit(replica, "a", "b");
             assertThat(replica.group.status().bytesSinceCheckpoint()).isPositive();
             save(replica, "first");
-            assertThat(told).containsExactly("first saved 3 of term 1");
+            assertThat(recorded).containsExactly("first saved 3 of term 1");
             assertThat(replica.snapshots.configurations).containsExactly(Configuration.of(List.of("n1")));
             assertThat(replica.snapshots.openCaptures).isZero();
             replica.manual.run(() -> replica.group.compact(false));
@@ -140,7 +140,7 @@ class ReplicaStateTest {
     }
 
     @Test
-    void whatIsAppliedWhileACheckpointIsWrittenCountsForTheNext() {
+    void entriesAppliedDuringACheckpointCountTowardTheNextCheckpoint() {
         try (ReplicaFixture replica = alone()) {
             replica.elect();
             commit(replica, "a");
@@ -148,7 +148,7 @@ class ReplicaStateTest {
             commit(replica, "b");
             long withBoth = replica.group.status().bytesSinceCheckpoint();
             replica.manual.run(background.get(0));
-            assertThat(told).containsExactly("first saved 2 of term 1");
+            assertThat(recorded).containsExactly("first saved 2 of term 1");
             assertThat(replica.group.status().bytesSinceCheckpoint())
                     .isPositive()
                     .isLessThan(withBoth);
@@ -162,7 +162,7 @@ class ReplicaStateTest {
             commit(replica, "a");
             replica.manual.run(() -> replica.group.checkpoint(background::add, checkpoint("first")));
             replica.manual.run(() -> replica.group.checkpoint(background::add, checkpoint("second")));
-            assertThat(told).containsExactly("second failed");
+            assertThat(recorded).containsExactly("second failed");
             replica.snapshots.writeFailure = new IllegalStateException("disk full");
             replica.manual.run(background.get(0));
             replica.snapshots.captureFailure = new IllegalStateException("another capture");
@@ -175,7 +175,7 @@ class ReplicaStateTest {
                     checkpoint("fourth")));
             replica.snapshots.writeFailure = null;
             save(replica, "fifth");
-            assertThat(told)
+            assertThat(recorded)
                     .containsExactly(
                             "second failed",
                             "first failed",
@@ -196,15 +196,15 @@ class ReplicaStateTest {
             replica.manual.run(() -> replica.group.checkpoint(background::add, checkpoint("first")));
             replica.manual.run(replica.group::close);
             replica.manual.run(background.get(0));
-            assertThat(told).containsExactly("first saved 2 of term 1");
+            assertThat(recorded).containsExactly("first saved 2 of term 1");
             assertThat(replica.snapshots.openCaptures).isZero();
             replica.manual.run(() -> replica.group.checkpoint(background::add, checkpoint("second")));
-            assertThat(told).last().isEqualTo("second failed");
+            assertThat(recorded).last().isEqualTo("second failed");
         }
     }
 
     @Test
-    void theLogStaysForWhoeverFollowsUnlessItPresses() {
+    void theLogIsKeptForLaggingFollowersUnlessCompactionIsUrgent() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             replica.acknowledge("n3");
@@ -219,18 +219,18 @@ class ReplicaStateTest {
             }
             replica.manual.run(() -> replica.group.compact(false));
             assertThat(replica.group.status().firstIndex())
-                    .as("n3 has entry 1 only")
+                    .as("the first index while n3 has only entry 1")
                     .isEqualTo(1);
             assertThat(replica.snapshots.following).contains("n2");
             replica.snapshots.leased = 1;
             replica.manual.run(() -> replica.group.compact(true));
             assertThat(replica.group.status().firstIndex())
-                    .as("somebody reads it")
+                    .as("the first index while a snapshot transfer needs the log")
                     .isEqualTo(1);
             replica.snapshots.leased = Long.MAX_VALUE;
             replica.manual.run(() -> replica.group.compact(true));
             assertThat(replica.group.status().firstIndex())
-                    .as("the newest has everything")
+                    .as("the first index after compacting up to the newest checkpoint")
                     .isEqualTo(4);
         }
     }
@@ -253,7 +253,7 @@ class ReplicaStateTest {
     }
 
     @Test
-    void theStateOfAnotherReplicaTakesThePlaceOfTheOwnAndTheLogGoesOnAfterIt() {
+    void aSnapshotReplacesTheStateAndTheLogContinuesAfterIt() {
         try (ReplicaFixture replica = behind()) {
             Arrived state = new Arrived(12, 1, THREE, () -> replica.applied.add("state"));
             arrives(replica, state);
@@ -275,7 +275,7 @@ class ReplicaStateTest {
 
     /** A late snapshot must not roll a follower back behind entries that it has acknowledged. */
     @Test
-    void aStateThatComesLateTakesNothingBack() {
+    void aLateSnapshotDoesNotRollTheStateBack() {
         try (ReplicaFixture replica = behind()) {
             LogEntry[] entries = new LogEntry[14];
             for (int i = 0; i < entries.length; i++) {
@@ -295,7 +295,7 @@ class ReplicaStateTest {
 
     /** A failed snapshot installation must leave the follower's state and log intact. */
     @Test
-    void aStateThatCannotBeInstalledLeavesTheOldOneServingAndIsFetchedAgain() {
+    void aFailedSnapshotLeavesTheOldStateServingAndIsFetchedAgain() {
         try (ReplicaFixture replica = three()) {
             replica.receive("n2", append(1, 0, 0, 2, command(1, 1, "a"), command(2, 1, "b")));
             replica.manual.runUntil(() -> replica.applied.size() == 2);
@@ -307,7 +307,7 @@ class ReplicaStateTest {
             assertThat(replica.group.status().failed()).isFalse();
             replica.manual.runUntil(
                     () -> replica.log.group(ReplicaFixture.GROUP).lastIndex() == 2);
-            hears(replica, Duration.ofSeconds(1));
+            advanceWithSnapshotNotices(replica, Duration.ofSeconds(1));
             assertThat(replica.snapshots.fetches).hasSize(2);
             Arrived good = new Arrived(12, 1, THREE, () -> {});
             replica.manual.run(() -> replica.snapshots.fetches.get(1).callback().fetched(good));
@@ -318,7 +318,7 @@ class ReplicaStateTest {
     }
 
     /** Advances the clock while the leader n2 keeps announcing that a snapshot is required. */
-    private static void hears(ReplicaFixture replica, Duration time) {
+    private static void advanceWithSnapshotNotices(ReplicaFixture replica, Duration time) {
         for (long millis = 0; millis < time.toMillis(); millis += 100) {
             replica.manual.advance(Duration.ofMillis(100));
             replica.receive("n2", new SnapshotRequired(1, 10));
@@ -326,15 +326,15 @@ class ReplicaStateTest {
     }
 
     @Test
-    void aFetchThatFailsIsTriedAgainLaterAndLater() {
+    void aFailedFetchIsRetriedWithBackoff() {
         try (ReplicaFixture replica = behind()) {
             replica.manual.run(() -> replica.snapshots.fetches.get(0).callback().failed(new IOException("gone")));
-            hears(replica, Duration.ofMillis(400));
+            advanceWithSnapshotNotices(replica, Duration.ofMillis(400));
             assertThat(replica.snapshots.fetches).hasSize(2);
             for (int i = 1; i < 6; i++) {
                 FakeSnapshots.Fetch last = replica.snapshots.fetches.get(replica.snapshots.fetches.size() - 1);
                 replica.manual.run(() -> last.callback().failed(new IOException("gone")));
-                hears(replica, Duration.ofMillis(400));
+                advanceWithSnapshotNotices(replica, Duration.ofMillis(400));
             }
             assertThat(replica.snapshots.fetches).hasSizeLessThan(5);
             assertThat(replica.failures).isEmpty();
@@ -342,7 +342,7 @@ class ReplicaStateTest {
     }
 
     @Test
-    void aStateThatArrivesWaitsForTheCheckpointThatIsBeingWritten() {
+    void aSnapshotWaitsForTheCheckpointInProgress() {
         try (ReplicaFixture replica = three()) {
             replica.receive("n2", append(1, 0, 0, 1, command(1, 1, "a")));
             replica.manual.runUntil(() -> replica.applied.size() == 1);
@@ -352,17 +352,17 @@ class ReplicaStateTest {
             arrives(replica, state);
             assertThat(state.installed).isFalse();
             save(replica, "another");
-            assertThat(told).containsExactly("another failed");
+            assertThat(recorded).containsExactly("another failed");
             replica.manual.run(background.get(0));
             replica.manual.run();
             assertThat(state.installed).isTrue();
-            assertThat(told).last().isEqualTo("own saved 1 of term 1");
+            assertThat(recorded).last().isEqualTo("own saved 1 of term 1");
             assertThat(replica.group.status().checkpoints()).containsExactly(new Snapshot(12, 1, 100, 7, 1));
         }
     }
 
     @Test
-    void aStateThatArrivesAfterTheEndIsFreed() {
+    void aSnapshotThatArrivesAfterCloseIsReleased() {
         try (ReplicaFixture replica = behind()) {
             replica.manual.run(replica.group::close);
             Arrived state = new Arrived(12, 1, THREE, () -> {});
@@ -374,33 +374,33 @@ class ReplicaStateTest {
     }
 
     @Test
-    void aReadWaitsForTheStateThatHasWhatItAsksFor() {
+    void aReadWaitsForTheSnapshotThatCoversItsIndex() {
         try (ReplicaFixture replica = behind()) {
             replica.manual.run(() -> replica.group.read(replica.outcomes.read("r")));
             RaftMessage.ReadIndexRequest asked = replica.awaitSent("n2", RaftMessage.ReadIndexRequest.class);
             replica.receive("n2", new RaftMessage.ReadIndexResponse(1, asked.context(), 11, 0, true));
-            assertThat(replica.outcomes.told()).isEmpty();
+            assertThat(replica.outcomes.recorded()).isEmpty();
             arrives(replica, new Arrived(12, 1, THREE, () -> {}));
-            assertThat(replica.outcomes.told()).containsExactly("r ready");
+            assertThat(replica.outcomes.recorded()).containsExactly("r ready");
         }
     }
 
     // ---- membership
 
     @Test
-    void aChangeOfMembersIsToldWhenItIsCommitted() {
+    void aMembershipChangeIsReportedWhenItIsCommitted() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             Configuration four = THREE.withLearner("n4@key");
             replica.manual.run(() -> replica.group.changeMembers(new MemberChange.AddLearner("n4@key"), change("add")));
             replica.manual.run(
                     () -> replica.group.changeMembers(new MemberChange.AddLearner("n5@key"), change("second")));
-            assertThat(told).containsExactly("second refused");
+            assertThat(recorded).containsExactly("second refused");
             assertThat(replica.group.configuration()).isEqualTo(four);
             assertThat(replica.group.status().committedConfiguration()).isEqualTo(THREE);
             replica.manual.runUntil(() -> replica.hasSent("n2", AppendRequest.class));
             replica.acknowledge("n2");
-            replica.manual.runUntil(() -> told.contains("add committed"));
+            replica.manual.runUntil(() -> recorded.contains("add committed"));
             assertThat(replica.group.status().committedConfiguration()).isEqualTo(four);
             assertThat(replica.configurations).containsExactly(THREE, four);
             assertThat(replica.group.progress()).anyMatch(peer -> peer.peer().equals("n4@key"));
@@ -412,26 +412,26 @@ class ReplicaStateTest {
     void aChangeThatIsNotCommittedWhenTheLeadershipIsLostIsUnknown() {
         try (ReplicaFixture replica = three()) {
             replica.manual.run(() -> replica.group.changeMembers(new MemberChange.Remove("n3"), change("early")));
-            assertThat(told).containsExactly("early refused");
+            assertThat(recorded).containsExactly("early refused");
             replica.elect();
             replica.manual.run(() -> replica.group.changeMembers(new MemberChange.Remove("n3"), change("late")));
             replica.receive("n2", append(9, 1, 1, 1));
-            assertThat(told).last().isEqualTo("late unknown");
+            assertThat(recorded).last().isEqualTo("late unknown");
             replica.manual.run(replica.group::close);
             replica.manual.run(() -> replica.group.changeMembers(new MemberChange.Remove("n3"), change("closed")));
-            assertThat(told).last().isEqualTo("closed refused");
+            assertThat(recorded).last().isEqualTo("closed refused");
         }
     }
 
     @Test
-    void aLeaderThatRemovesItselfTellsThatItIsDone() {
+    void aLeaderThatRemovesItselfReportsTheCommit() {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             replica.manual.run(() -> replica.group.changeMembers(new MemberChange.Remove("n1"), change("remove")));
             replica.acknowledge("n2");
             replica.acknowledge("n3");
-            replica.manual.runUntil(() -> !told.isEmpty());
-            assertThat(told).containsExactly("remove committed");
+            replica.manual.runUntil(() -> !recorded.isEmpty());
+            assertThat(recorded).containsExactly("remove committed");
         }
     }
 }

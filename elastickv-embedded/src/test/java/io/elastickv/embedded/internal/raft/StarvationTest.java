@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** A loop on a clock of the test, which wraps around. */
+/** Tests the detection of CPU starvation, on a simulated clock that overflows during the test. */
 class StarvationTest {
 
     private long now = Long.MAX_VALUE - 1_000_000_000L;
@@ -12,7 +12,10 @@ class StarvationTest {
     private long rested;
     private final Starvation starvation = new Starvation(now, () -> processor);
 
-    /** For a second the loop works, waits for a processor and rests for so many percent of the time. */
+    /**
+     * Simulates one second of an event loop, and returns whether the loop then counts as starved. The arguments are the
+     * percentages of time spent working, waiting for a processor, and idle.
+     */
     private boolean starvedAfter(long works, long keptWaiting, long rests) {
         boolean starved = false;
         for (int i = 0; i < 1_000; i++) {
@@ -32,14 +35,14 @@ class StarvationTest {
     }
 
     @Test
-    void aSmallQuotaIsUntilItHasSufficedForTwoSeconds() {
+    void aSmallQuotaIsStarvationUntilItHasSufficedForTwoSeconds() {
         assertThat(starvedAfter(12, 50, 38)).isTrue();
         assertThat(starvedAfter(5, 0, 95)).isTrue();
         assertThat(starvedAfter(5, 0, 95)).isFalse();
     }
 
     @Test
-    void aJvmThatDoesNotMeasureThreadsIsNot() {
+    void aJvmWithoutThreadCpuTimesNeverReportsStarvation() {
         processor = -1;
         assertThat(starvedAfter(0, 100, 0)).isFalse();
     }

@@ -3,10 +3,10 @@ package io.elastickv.embedded.internal.raft;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import java.util.function.LongSupplier;
 
-/** An event loop without a thread that a simulator drives, on the simulator's clocks. */
+/** An event loop without a thread. A simulator runs the loop and supplies its clocks. */
 public final class SteppedLoop {
 
-    /** How often the loop ticks what it owns, in ns. */
+    /** The interval between the loop's ticks, in nanoseconds. */
     public static final long TICK_NANOS = 20_000_000L;
 
     private final EventLoop loop;
@@ -19,7 +19,7 @@ public final class SteppedLoop {
         return loop;
     }
 
-    /** Does once what there is to do; whether there is more. */
+    /** Runs one iteration, and returns whether more work is pending. */
     public boolean iterate() {
         return loop.iterate();
     }

@@ -15,14 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Makes checkpoints of the wrong state, for mutations. */
+/** Writes deliberately wrong checkpoints, for planted bugs. */
 final class BadSnapshots implements GroupSnapshots {
 
-    /** What is wrong. */
+    /** The error in the checkpoint. */
     enum Mistake {
-        /** The state is not held: the entries are written as they are when their turn comes. */
-        NOT_HELD,
-        /** The sessions are not in it. */
+        /** The checkpoint uses no copy-on-write view, so it contains the entries as they are at the time of writing. */
+        NO_COPY_ON_WRITE,
+        /** The checkpoint omits the client sessions. */
         WITHOUT_SESSIONS
     }
 
@@ -41,10 +41,10 @@ final class BadSnapshots implements GroupSnapshots {
         StateCapture held = replica.machine.beginCapture();
         Source source = new Source(held);
         CheckpointWrite write = replica.directory.startWrite(source, term, configuration.encode());
-        if (mistake == Mistake.NOT_HELD) {
+        if (mistake == Mistake.NO_COPY_ON_WRITE) {
             try {
                 while (!source.sessionsAreWritten && write.step()) {
-                    // they are as of now, the rest will be as of later
+                    // Write the sessions from the current state. The other parts will come from a later state.
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
@@ -55,12 +55,12 @@ final class BadSnapshots implements GroupSnapshots {
         return new Capture() {
             @Override
             public List<Snapshot> write() {
-                if (mistake == Mistake.NOT_HELD) {
+                if (mistake == Mistake.NO_COPY_ON_WRITE) {
                     source.later = replica.machine.beginCapture();
                 }
                 try {
                     while (write.step()) {
-                        // one more
+                        // Continue until all parts are written.
                     }
                     replica.directory.retain(2);
                 } catch (IOException e) {
@@ -93,7 +93,7 @@ final class BadSnapshots implements GroupSnapshots {
         };
     }
 
-    /** A capture of which the parts are others than it says. */
+    /** A capture whose parts do not match the index that it reports. */
     private final class Source implements CheckpointSource {
 
         private final StateCapture held;

@@ -10,10 +10,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client wants.
+ * An operation that a client wants to execute.
  *
- * @param expected of a compare-and-set: what the key must hold; null if it must be absent
- * @param value of what writes: what is written
+ * @param expected for a compare-and-set, the value that the key must have, or null if the key must be absent
+ * @param value for a write, the new value
  */
 record Call(
         Kind kind,
@@ -30,7 +30,7 @@ record Call(
         INCREMENT,
         GET_PAIR,
         PUT_PAIR,
-        /** A command for a key of another group: it must be refused at apply. */
+        /** A command that is sent to the wrong group. The group must reject the command when applying it. */
         MISROUTED;
 
         boolean reads() {
@@ -55,7 +55,7 @@ record Call(
                 new Command.AtomicBatch(
                         List.of(),
                         List.of(put(key.bytes(), Precondition.ALWAYS), put(key.twin(), Precondition.ALWAYS)));
-            default -> throw new IllegalStateException(kind + " is no command");
+            default -> throw new IllegalStateException(kind + " is not a command");
         };
     }
 

@@ -12,33 +12,33 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** A client: its sessions, what it believes of leaders, and what it wants next. */
+/** A simulated client. It keeps its sessions and the presumed leader of each group, and generates random operations. */
 final class Client {
 
     private final Simulation simulation;
     private final SplittableRandom random;
     private final int number;
 
-    /** Its place in the network. */
+    /** The client's endpoint number in the {@link Network}. */
     final int end;
 
     private final Map<Integer, Session> sessions = new HashMap<>();
     private final Map<Integer, Integer> leaders = new HashMap<>();
 
-    /** Who owns what, as far as the client knows; null where shards stay as they are. */
+    /** The slot owners that the client knows, or null if the scenario has fixed shards. */
     final @Nullable KnownOwners owners;
 
     private final Map<Keys.Key, String> seen = new HashMap<>();
     private int values;
 
-    /** Of the client that looks at everything when all is over: what is still to be looked at. */
+    /** The remaining reads of the client that reads all keys at the end of the simulation. */
     final ArrayDeque<Call> script = new ArrayDeque<>();
 
     final List<Lane> lanes = new ArrayList<>();
 
-    /** The last mortal key that was seen alive. */
+    /** The most recent expiring key, with its value, that the client saw as present. */
     @Nullable
-    String mortalSeen;
+    String expiringSeen;
 
     Client(Simulation simulation, int number, SplittableRandom random) {
         this.simulation = simulation;
@@ -71,7 +71,7 @@ final class Client {
         sessions.values().removeIf(each -> each == session);
     }
 
-    // ---- whom to ask
+    // ---- choosing a node
 
     int target(int group, boolean reads) {
         int leader = leaders.getOrDefault(group, -1);
@@ -89,15 +89,15 @@ final class Client {
         leaders.remove(group);
     }
 
-    // ---- what to do
+    // ---- generating operations
 
     void saw(Keys.Key key, @Nullable String value) {
         if (value == null) {
             seen.remove(key);
         } else {
             seen.put(key, value);
-            if (key.use() == Keys.Use.MORTAL) {
-                mortalSeen = key.name() + " = " + value;
+            if (key.use() == Keys.Use.MAY_EXPIRE) {
+                expiringSeen = key.name() + " = " + value;
             }
         }
     }
@@ -107,8 +107,8 @@ final class Client {
         List<Keys.Key> keys = elastic ? Keys.EVERYWHERE : Keys.of(random.nextInt(simulation.scenario.groups));
         Keys.Key key = keys.get(random.nextInt(keys.size()));
         int dice = random.nextInt(100);
-        if (simulation.isBusy() && key.use() == Keys.Use.MORTAL) {
-            key = keys.get(random.nextInt(4)); // many deaths at a time are too much for the checker
+        if (simulation.isBusy() && key.use() == Keys.Use.MAY_EXPIRE) {
+            key = keys.get(random.nextInt(4)); // Many concurrent expirations would overwhelm the checker.
         }
         if (dice == 0 && !elastic) {
             return new Call(Kind.MISROUTED, key, null, value(), 0);
@@ -123,7 +123,7 @@ final class Client {
                         : new Call(Kind.GET_PAIR, key, null, null, 0);
             }
             default -> {
-                long ttl = key.use() == Keys.Use.MORTAL ? 1 + random.nextLong(simulation.scenario.maxTtlMillis) : 0;
+                long ttl = key.use() == Keys.Use.MAY_EXPIRE ? 1 + random.nextLong(simulation.scenario.maxTtlMillis) : 0;
                 if (dice < 40) {
                     return new Call(Kind.GET, key, null, null, 0);
                 } else if (dice < 65) {
@@ -136,7 +136,7 @@ final class Client {
         }
     }
 
-    /** Never the same twice. */
+    /** Returns a unique value. */
     private String value() {
         String value = number + "." + values++;
         return random.nextInt(16) == 0 ? value + ".".repeat(random.nextInt(600)) : value;

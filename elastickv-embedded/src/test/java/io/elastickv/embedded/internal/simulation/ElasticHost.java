@@ -42,7 +42,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A process whose shards split, merge and move: stands for what a node has around the parts of {@link NodeStack}. */
+/**
+ * Supplies the environment that a real node gives to the components in {@link NodeStack}, for a process whose shards
+ * split, merge and move.
+ */
 final class ElasticHost implements NodeStack.Host {
 
     private static final long GOSSIP_NANOS = 600 * MILLI;
@@ -78,7 +81,10 @@ final class ElasticHost implements NodeStack.Host {
         placement = new Placement(this, random.split());
     }
 
-    /** Many a machine has a wrong clock when its process starts, by hours, and it is set right later. */
+    /**
+     * Returns the error of the wall clock at process start. A machine's clock is often wrong by hours, and corrected
+     * later.
+     */
     private static long error(SplittableRandom random) {
         return random.nextInt(3) > 0 ? 0 : random.nextLong(-MAX_ERROR_MILLIS, MAX_ERROR_MILLIS);
     }
@@ -123,7 +129,7 @@ final class ElasticHost implements NodeStack.Host {
     Replica made(ReplicaGroup group) {
         Replica replica = made.get(group);
         if (replica == null) {
-            throw new IllegalStateException("group " + group.groupId() + " was made elsewhere");
+            throw new IllegalStateException("group " + group.groupId() + " was not created by this host");
         }
         return replica;
     }
@@ -162,7 +168,8 @@ final class ElasticHost implements NodeStack.Host {
 
     @Override
     public long wallMillis() {
-        // The placement goes by the time at which its process started, and by what a monotonic clock has counted since.
+        // Placement uses the wall time at process start, plus the time that the monotonic clock has measured since
+        // then.
         return clockOffsetMillis + nanos() / MILLI;
     }
 
@@ -173,7 +180,7 @@ final class ElasticHost implements NodeStack.Host {
 
     @Override
     public void later(Runnable task) {
-        // By then all has run that was handed to the background before.
+        // After one second, all previously submitted background tasks have run.
         process.after(SECOND, () -> process.background(task));
     }
 
@@ -269,7 +276,7 @@ final class ElasticHost implements NodeStack.Host {
         owners.learn(claims);
     }
 
-    // ---- the way to the catalog's group
+    // ---- requests to the catalog
 
     @Override
     public void write(Command command, long deadlineNanos, Completion<CommandResult> completion) {
@@ -286,8 +293,8 @@ final class ElasticHost implements NodeStack.Host {
 
             @Override
             void silence() {
-                // Without a session it must not be tried again.
-                end(() -> completion.failure(new OutcomeUnknownException("no answer")));
+                // The command has no session, so a retry could apply it twice.
+                end(() -> completion.failure(new OutcomeUnknownException("the catalog did not respond")));
             }
         }.attempt(null);
     }
@@ -313,7 +320,7 @@ final class ElasticHost implements NodeStack.Host {
     }
 
     /**
-     * A call of the catalog's group, with attempts at one node after another as long as nothing can have come of them.
+     * A request to the catalog. The request tries one node after another, as long as no attempt can have taken effect.
      */
     private abstract class CatalogCall<T> {
 
@@ -332,11 +339,11 @@ final class ElasticHost implements NodeStack.Host {
         abstract void silence();
 
         void applied(CommandResult result) {
-            throw new IllegalStateException("a query was applied: " + result);
+            throw new IllegalStateException("a query received the result of a command: " + result);
         }
 
         void answered(QueryResult result) {
-            throw new IllegalStateException("a command was answered with " + result);
+            throw new IllegalStateException("a command received the unexpected result " + result);
         }
 
         void end(Runnable told) {
@@ -351,7 +358,7 @@ final class ElasticHost implements NodeStack.Host {
                 return;
             }
             if (nanos() - deadlineNanos >= 0) {
-                end(() -> completion.failure(new UnavailableException("the catalog's group does not answer in time")));
+                end(() -> completion.failure(new UnavailableException("the catalog did not respond in time")));
                 return;
             }
             int mine = ++attempt;

@@ -10,9 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Many seeds of {@link Simulation} in which shards split, merge and move while everything fails that can; driven by the
- * placement's driver on whichever node leads the catalog. {@code -Dsim.seed=N}, {@code -Dsim.faults},
- * {@code -Dsim.log}, {@code -Dsim.first=N} and {@code -Dsim.elastic.seeds=N} as for {@link WholeStackSimulationTest}.
+ * Runs many seeds of {@link Simulation} in which shards split, merge and move while faults occur. The placement driver
+ * runs on the node that leads the catalog. {@code -Dsim.elastic.seeds=N} sets the number of seeds. The properties
+ * {@code sim.seed}, {@code sim.faults}, {@code sim.log} and {@code sim.first} work as in
+ * {@link WholeStackSimulationTest}.
  */
 @Tag("simulation")
 @Tag("slow")
@@ -22,7 +23,7 @@ class ElasticSimulationTest {
     private static final long FIRST = Long.getLong("sim.first", 1);
 
     @Test
-    void theClusterKeepsItsPromisesWhileShardsSplitMergeAndMove() throws InterruptedException {
+    void theClusterIsSafeAndLiveWhileShardsSplitMergeAndMove() throws InterruptedException {
         Long only = Long.getLong("sim.seed");
         if (only != null) {
             replay(only);
@@ -31,19 +32,17 @@ class ElasticSimulationTest {
         check("elastic", Seeds.run(FIRST, Long.getLong("sim.elastic.seeds", 60), 1, true));
     }
 
-    /**
-     * Other seeds each time it is given another {@code -Dsim.first}; by default those that the usual run leaves out.
-     */
+    /** Starts at the seed {@code -Dsim.first}. By default, the soak run uses different seeds than the regular run. */
     @Test
     @Tag("soak")
-    void theClusterKeepsItsPromisesForLong() throws InterruptedException {
+    void theClusterIsSafeAndLiveOverManySeeds() throws InterruptedException {
         int threads = Integer.getInteger("sim.threads", Runtime.getRuntime().availableProcessors());
         long first = Long.getLong("sim.first", 1_000_000);
         check("elastic, soak", Seeds.run(first, Long.getLong("sim.elastic.soak", 20_000), threads, true));
     }
 
     @Test
-    void theSameSeedTellsTheSameStory() {
+    void theSameSeedProducesTheSameRun() {
         for (int seed = 0; seed < 5; seed++) {
             assertThat(digest(seed)).as("seed %d", seed).isEqualTo(digest(seed));
         }
@@ -60,11 +59,11 @@ class ElasticSimulationTest {
     }
 
     private static void replay(long seed) {
-        AssertionError failure = Seeds.run(scenario(seed), chosenFaults(), new Figures());
+        AssertionError failure = Seeds.run(scenario(seed), chosenFaults(), new RunStatistics());
         if (failure != null) {
             throw failure;
         }
-        System.out.println("seed " + seed + " keeps all promises: " + scenario(seed));
+        System.out.println("seed " + seed + " passes all checks: " + scenario(seed));
     }
 
     private static @Nullable Set<Integer> chosenFaults() {
@@ -77,7 +76,7 @@ class ElasticSimulationTest {
                         .collect(Collectors.toSet());
     }
 
-    private static void check(String what, Figures figures) {
+    private static void check(String what, RunStatistics figures) {
         System.out.println(what + ": " + figures);
         assertThat(figures.operations()).isGreaterThan(100 * figures.seeds());
         assertThat(figures.ended("SplitShard DONE")).isGreaterThan(figures.seeds() / 2);

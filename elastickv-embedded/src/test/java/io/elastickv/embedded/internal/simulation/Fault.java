@@ -5,56 +5,56 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import java.util.SplittableRandom;
 
 /**
- * One thing that goes wrong.
+ * One injected fault.
  *
- * @param number of the fault in its scenario, to leave it out by
- * @param atNanos when
- * @param node whom it hits, if it is about one
- * @param hitsLeader whether it hits whoever leads the first group instead, if anybody does
- * @param other somebody else
- * @param lastsNanos until it is over
- * @param seed for whatever else it decides
+ * @param number the fault's number in its scenario, by which {@code -Dsim.faults} selects it
+ * @param atNanos the time at which the fault starts
+ * @param node the affected node, if the fault affects a single node
+ * @param hitsLeader whether the fault affects the leader of a random group instead, if that group has a leader
+ * @param other the second node, for faults that involve two nodes
+ * @param lastsNanos the duration of the fault
+ * @param seed the seed for the fault's remaining random choices
  */
 record Fault(int number, Kind kind, long atNanos, int node, boolean hitsLeader, int other, long lastsNanos, long seed) {
 
     enum Kind {
-        /** The process dies and comes back; the page cache survives. */
+        /** The process is killed and restarted. The page cache survives. */
         KILL,
-        /** The machine loses its power. */
+        /** The machine loses power. */
         POWER_CUT,
-        /** All machines do. */
+        /** All machines lose power. */
         POWER_CUT_OF_ALL,
-        /** The process dies, or the machine, in the middle of what the log writes. */
+        /** The process or the machine crashes in the middle of a file operation. */
         CRASH_WHILE_WRITING,
-        /** Stands still, as in a long collection or under SIGSTOP. */
+        /** The process is paused, as by a long garbage collection or by SIGSTOP. */
         PAUSE,
         CUT_OFF,
         CUT_LEADER_OFF,
         CUT_ONE_WAY,
         HALVES,
         LOSSY,
-        LAGGARD_NETWORK,
+        SLOW_NETWORK,
         SLOW_DISK,
         CLOCK_JUMP,
         TRANSFER,
         HAND_OVER,
         CAMPAIGN,
-        /** The failure detector is wrong about somebody. */
+        /** The failure detector reports a healthy node as unreachable. */
         FALSE_SUSPICION,
         /** A write or a sync fails. */
         WRITE_ERROR,
         READ_ERROR,
         FULL_DISK,
-        /** A bit of what was written long ago changes. */
+        /** A bit flips in data that was written earlier. */
         BIT_FLIP,
-        /** Applying an entry fails, as it does without memory. */
+        /** Applying an entry fails, for example because the heap is full. */
         APPLY_FAILS,
-        /** The node loses its disk and begins anew with an empty one. */
+        /** The node loses its disk and restarts with an empty disk. */
         WIPE,
-        /** A replica of some group shall be elsewhere. */
+        /** The operator moves a replica of a random group to another node. */
         MOVE;
 
-        /** Whether it needs the operator of a cluster whose shards stay as they are. */
+        /** Returns whether the fault needs the {@link Operator}, which runs only in scenarios with fixed shards. */
         boolean needsOperator() {
             return this == BIT_FLIP || this == WIPE || this == MOVE;
         }

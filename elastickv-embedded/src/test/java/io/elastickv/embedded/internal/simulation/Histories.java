@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What the clients did and saw. */
+/** Records the clients' operations and results, and checks them for linearizability and exactly-once execution. */
 final class Histories {
 
-    /** A history that takes more is left undecided: about one in three hundred, and counted. */
+    /** A history that needs more checker steps counts as undecided. This happens in well under 1% of the seeds. */
     private static final long MAX_STEPS = 20_000;
 
     private static final Duration LONG_ENOUGH = Duration.ofSeconds(20);
@@ -33,8 +33,8 @@ final class Histories {
         registers.add(operation);
     }
 
-    /** {@code value} has been put and dies by itself at some time, unless something else takes its place before. */
-    void mortal(String key, String value, long fromNanos) {
+    /** Records that {@code value} expires at an unknown time, unless another write replaces it first. */
+    void expiring(String key, String value, long fromNanos) {
         registers.add(new Operation(-1, Kind.CAS, key, value, null, null, Outcome.UNKNOWN, fromNanos, Long.MIN_VALUE));
     }
 
@@ -69,28 +69,29 @@ final class Histories {
     }
 
     /**
-     * Increments by one return each number once, in an order that agrees with time, and so do reads; numbers that
-     * nobody was told belong to increments of unknown outcome.
+     * Checks the history of a counter, and returns a description of the violation or null. Each increment must return a
+     * different number, and the results of increments and reads must agree with real-time order. A number that no
+     * increment returned must belong to an increment with an unknown outcome.
      */
     private static @Nullable String checkCounter(List<Counted> operations) {
-        List<Counted> told = new ArrayList<>();
+        List<Counted> succeeded = new ArrayList<>();
         List<Long> startsOfUnknown = new ArrayList<>();
         for (Counted operation : operations) {
             if (operation.outcome == Outcome.OK) {
-                told.add(operation);
+                succeeded.add(operation);
             } else if (operation.outcome == Outcome.UNKNOWN) {
                 startsOfUnknown.add(operation.invokedNanos);
             }
         }
-        // The lowest value that an operation may see is the highest one that was seen before it began.
-        List<Counted> byStart = new ArrayList<>(told);
+        // An operation must not see a lower value than any operation that ended before it began.
+        List<Counted> byStart = new ArrayList<>(succeeded);
         byStart.sort(Comparator.comparingLong(Counted::invokedNanos));
-        told.sort(Comparator.comparingLong(Counted::returnedNanos));
+        succeeded.sort(Comparator.comparingLong(Counted::returnedNanos));
         long floor = 0;
         int ended = 0;
         for (Counted operation : byStart) {
-            while (ended < told.size() && told.get(ended).returnedNanos < operation.invokedNanos) {
-                floor = Math.max(floor, told.get(ended++).value);
+            while (ended < succeeded.size() && succeeded.get(ended).returnedNanos < operation.invokedNanos) {
+                floor = Math.max(floor, succeeded.get(ended++).value);
             }
             long least = operation.read ? floor : floor + 1;
             if (operation.value < least) {
@@ -98,16 +99,16 @@ final class Histories {
                         + " had been seen";
             }
         }
-        // Every number up to the highest one seen was made by one increment, begun before that was seen.
-        told.sort(Comparator.comparingLong(Counted::value).thenComparing(Counted::read));
+        // Each number up to the highest observed value must come from one increment that began before the observation.
+        succeeded.sort(Comparator.comparingLong(Counted::value).thenComparing(Counted::read));
         startsOfUnknown.sort(null);
         long made = 0;
         int used = 0;
-        for (Counted operation : told) {
+        for (Counted operation : succeeded) {
             while (made < (operation.read ? operation.value : operation.value - 1)) {
                 if (used == startsOfUnknown.size() || startsOfUnknown.get(used) > operation.returnedNanos) {
-                    return "somebody saw " + operation.value + ", but number " + (made + 1)
-                            + " was made by nobody: something was counted twice";
+                    return "an operation observed " + operation.value + ", but number " + (made + 1)
+                            + " has no matching increment, so an increment was applied twice";
                 }
                 used++;
                 made++;

@@ -6,35 +6,35 @@ import io.elastickv.api.KeySlot;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The few keys that all clients fight for, and which group has which. */
+/** The few keys for which all clients contend, and their assignment to groups. */
 final class Keys {
 
     static final int MAX_GROUPS = 3;
     static final int SLOTS_PER_GROUP = 64;
 
-    /** How a key is used, which decides how its history is checked. */
+    /** The way in which a key is used, which determines how its history is checked. */
     enum Use {
-        /** Puts, compare-and-sets, deletes and gets. */
+        /** Clients put, compare-and-set, delete and get the key. */
         REGISTER,
-        /** The same, but what is put dies after a while. */
-        MORTAL,
-        /** Increments and gets. */
+        /** Like {@link #REGISTER}, but the values expire. */
+        MAY_EXPIRE,
+        /** Clients increment and get the key. */
         COUNTER,
-        /** One of two keys that are only written together. */
+        /** Clients always write the key together with a second key. */
         PAIR
     }
 
     /**
-     * A key.
+     * A key and its use.
      *
-     * @param twin of a pair: the other key
-     * @param slot of both
+     * @param twin the second key of a pair
+     * @param slot the slot of both keys
      */
     record Key(int group, Use use, String name, byte[] bytes, byte[] twin, int slot) {}
 
     private static final List<List<Key>> BY_GROUP = new ArrayList<>();
 
-    /** The keys where shards split and merge: in slots from everywhere. */
+    /** The keys of elastic scenarios, which are spread over the whole slot range. */
     static final List<Key> EVERYWHERE;
 
     static {

@@ -21,8 +21,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread of a client: one call after another, each with attempts at one node after another until it is answered or
- * given up. All attempts of a command have its session and sequence.
+ * One thread of a client, which executes one operation at a time. An operation tries one node after another until it
+ * receives a result or is abandoned. All attempts of a command use the same session and sequence number.
  */
 final class Lane {
 
@@ -33,14 +33,17 @@ final class Lane {
     private final int process;
     private final SplittableRandom random;
 
-    /** Where all requests go; -1: wherever the leader may be, or anywhere. */
+    /** The node that receives all requests, or -1 to use the presumed leader or a random node. */
     private final int onlyNode;
 
-    // Of the call under way.
+    // The state of the operation in progress.
     private @Nullable Call call;
     private @Nullable Session session;
     private long sequence;
-    /** The group that the session was opened with, and what had been answered when the call left it. */
+    /**
+     * The group in which the session was opened. {@code ackedBelow} keeps the session's acknowledged sequence number
+     * from the time when the operation moved to another group.
+     */
     private int home;
 
     private long ackedBelow;
@@ -48,12 +51,12 @@ final class Lane {
     private int group;
     private long startedNanos;
     private int attempts;
-    /** The attempt that is waited for; an answer to an earlier one counts too. */
+    /** The number of the current attempt. A result of an earlier attempt can also complete the operation. */
     private int attempt;
 
     private int unresolved;
     private boolean openingSession;
-    /** What a read found that the log must know first; 0 for nothing. */
+    /** The log time that must be reached before the current read can be answered, or 0 if there is none. */
     private long timeNeeded;
 
     Lane(Simulation simulation, Client client, int process, int onlyNode, SplittableRandom random) {
@@ -83,7 +86,7 @@ final class Lane {
         simulation.time.after(
                 1 + pause + random.nextLong(simulation.isBusy() ? 2 * MILLI : 2 * simulation.scenario.thinkNanos),
                 () -> {
-                    if (simulation.clientsGoOn) {
+                    if (simulation.clientsActive) {
                         begin(client.nextCall());
                     }
                 });
@@ -113,9 +116,9 @@ final class Lane {
         attempt++;
         attempts++;
         if (client.owners != null) {
-            goOnAt(client.owners.owner(current.key().slot()));
+            redirectTo(client.owners.owner(current.key().slot()));
         }
-        // Even who reads from one node only must tell the leader of the time.
+        // A lane that reads from a fixed node must still send AdvanceTime to the leader.
         int node = onlyNode >= 0 && timeNeeded == 0
                 ? onlyNode
                 : client.target(group, current.kind().reads());
@@ -157,10 +160,10 @@ final class Lane {
     }
 
     /**
-     * The slot of the call may be another shard's now: what may have been applied keeps its session and number (ADR
-     * 0014).
+     * Directs the operation to the current owner of its slot. An operation that may have been applied keeps its session
+     * and sequence number (ADR 0014).
      */
-    private void goOnAt(int owner) {
+    private void redirectTo(int owner) {
         Session mine = session;
         if (owner != group && mine != null) {
             if (unresolved == 0) {
@@ -174,7 +177,8 @@ final class Lane {
     }
 
     /**
-     * The shard that was asked does not own the slot; {@code claim} is what the node that was asked knows of who does.
+     * Handles the response that the shard does not own the slot. {@code claim} names the owner that the responding node
+     * knows.
      */
     private void onMoved(Claim claim, Answer answer) {
         KnownOwners owners = Objects.requireNonNull(client.owners);
@@ -186,7 +190,7 @@ final class Lane {
         if (answer.ofAttempt == attempt) {
             simulation.moved++;
             boolean known = owners.owner(Objects.requireNonNull(call).key().slot()) != answer.toGroup;
-            attempts--; // it is no failure
+            attempts--; // A redirect does not count as a failed attempt.
             again(known ? 0 : MILLI + random.nextLong(MILLI << Math.min(misses++, 7)));
         }
     }
@@ -213,14 +217,14 @@ final class Lane {
         });
     }
 
-    /** What a replica says to an attempt, and its way back to the client. */
+    /** Carries a replica's response to one attempt back to the client over the network. */
     private final class Answer implements Reply {
 
         private final int ofAttempt;
         private final int node;
         private final Call ofCall = Objects.requireNonNull(call);
         private final int toGroup = group;
-        /** Whether the attempt may have an effect that matters. */
+        /** Whether this attempt carries the client's command, and may therefore have taken effect. */
         boolean counts;
 
         Answer(int ofAttempt, int node) {
@@ -228,7 +232,7 @@ final class Lane {
             this.node = node;
         }
 
-        @SuppressWarnings("ReferenceEquality") // that very call, not an equal one
+        @SuppressWarnings("ReferenceEquality") // Equal operations must be distinguished.
         private void back(Runnable action) {
             simulation.network.call(node, client.end, () -> {
                 if (call == ofCall) {
@@ -237,7 +241,7 @@ final class Lane {
             });
         }
 
-        /** Of the node that answers, as of now. */
+        /** Returns the responding node's current ownership claim for the slot. */
         private @Nullable Claim claim() {
             return simulation.claim(node, ofCall.key().slot());
         }
@@ -277,7 +281,7 @@ final class Lane {
                 moved();
                 return;
             }
-            // However late it comes: the call is still under way.
+            // Even a late result is valid, because the operation is still in progress.
             back(() -> {
                 if (ofAttempt == attempt || !(result instanceof QueryResult.NeedsTime)) {
                     onAnswered(result);
@@ -310,7 +314,7 @@ final class Lane {
         }
     }
 
-    // ---- ends
+    // ---- outcomes
 
     private void onApplied(CommandResult result, Answer answer) {
         Call current = Objects.requireNonNull(call);
@@ -323,7 +327,7 @@ final class Lane {
         }
         if (!answer.counts) {
             if (answer.ofAttempt == attempt) {
-                timeNeeded = 0; // the log knows the time now
+                timeNeeded = 0; // The log time has advanced.
                 again(0);
             }
             return;
@@ -331,11 +335,11 @@ final class Lane {
         if (result instanceof CommandResult.SessionUnknown) {
             client.lost(Objects.requireNonNull(session));
             if (client.owners != null && answer.counts) {
-                unresolved--; // this attempt did nothing
+                unresolved--; // This attempt had no effect.
             }
             simulation.sessionsLost++;
             if (simulation.scenario.neverClosesSessions()) {
-                simulation.oracle.violated("sessions", current.kind() + " was told that its session is unknown");
+                simulation.oracle.violated("sessions", current.kind() + " was rejected because its session is unknown");
             }
             giveUp();
             return;
@@ -345,7 +349,7 @@ final class Lane {
             return;
         }
         if ((result instanceof CommandResult.WrongShard) != (current.kind() == Kind.MISROUTED)) {
-            simulation.oracle.violated("slot ownership", current.kind() + " was answered with " + result);
+            simulation.oracle.violated("slot ownership", current.kind() + " received the unexpected result " + result);
         }
         finish(Outcome.OK, result);
     }
@@ -362,11 +366,12 @@ final class Lane {
             String first = text(values.values().get(0));
             String second = text(values.values().get(1));
             if (!Objects.equals(first, second)) {
-                simulation.oracle.violated("atomic batches", "half of a pair: " + first + " and " + second);
+                simulation.oracle.violated(
+                        "atomic batches", "the keys of a pair have different values: " + first + " and " + second);
             }
             saw(current, first, now);
         } else {
-            simulation.oracle.violated("slot ownership", current.kind() + " was answered with " + result);
+            simulation.oracle.violated("slot ownership", current.kind() + " received the unexpected result " + result);
         }
     }
 
@@ -441,7 +446,7 @@ final class Lane {
             }
         }
         if (current.ttlMillis() > 0 && outcome != Outcome.NOT_APPLIED) {
-            simulation.histories.mortal(key, Objects.requireNonNull(value), startedNanos);
+            simulation.histories.expiring(key, Objects.requireNonNull(value), startedNanos);
         }
         if (outcome == Outcome.OK) {
             client.saw(current.key(), ended.kind() == Operation.Kind.DELETE ? null : value);

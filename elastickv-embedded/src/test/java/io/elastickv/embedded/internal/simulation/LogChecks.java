@@ -5,14 +5,17 @@ import io.elastickv.embedded.internal.raft.log.GroupLog;
 import io.elastickv.embedded.internal.raft.log.LogException;
 import java.util.List;
 
-/** What must be true of a log on a disk. */
+/** Checks the invariants of a log on a simulated disk. */
 final class LogChecks {
 
     private static final int MANY = 1_000_000;
 
     private LogChecks() {}
 
-    /** Log matching: what stands at an index in a term is the same everywhere, and so is what stands before it. */
+    /**
+     * Checks that the whole log is readable and satisfies log matching. Entries with the same index and term must be
+     * identical on all replicas, and so must their predecessors.
+     */
     static void matching(Oracle oracle, int group, String member, GroupLog log) {
         List<LogEntry> entries;
         try {

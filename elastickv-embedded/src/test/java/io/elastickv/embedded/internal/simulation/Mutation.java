@@ -14,109 +14,111 @@ import io.elastickv.embedded.internal.shard.SplitHost;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/** A mistake that a simulated cluster makes on purpose, to show that the simulation notices. By default none. */
+/**
+ * A deliberate bug in a simulated cluster, which the simulation must detect. The defaults describe a correct cluster.
+ */
 class Mutation {
 
     static final Mutation NONE = new Mutation();
 
-    /** The kinds of faults that bring the mistake to light; empty for all. */
+    /** Returns the kinds of faults that expose the bug, or an empty set to allow all kinds. */
     Set<Fault.Kind> faults() {
         return Set.of();
     }
 
-    /** Whether it only shows where nothing is synced but terms and votes. */
+    /** Returns whether the bug shows only when log entries are not synced. */
     boolean needsMemoryMode() {
         return false;
     }
 
-    /** What the disks do wrong. */
-    SimulatedDisk.Lie lie() {
-        return SimulatedDisk.Lie.NONE;
+    /** Returns the misbehavior of the disks. */
+    SimulatedDisk.Misbehavior misbehavior() {
+        return SimulatedDisk.Misbehavior.NONE;
     }
 
     RaftCore core(RaftConfig config, RestoredState restored, long nowNanos, long wallMillis, RandomGenerator random) {
         return new RaftCore(config, restored, nowNanos, wallMillis, random);
     }
 
-    /** What a core is told of what was found on the disk. */
+    /** Returns the state from which a Raft core starts, given the state that recovery found on disk. */
     RestoredState restored(Replica replica, RestoredState found, Configuration initial) {
         return found;
     }
 
-    /** How the replica's checkpoints are made and fetched. */
+    /** Returns the object that writes the replica's checkpoints and fetches its snapshots. */
     GroupSnapshots snapshots(Replica replica, GroupSnapshots real) {
         return real;
     }
 
-    /** What the state machine makes of a command. */
+    /** Applies a command to the replica's state machine and returns the result. */
     Object apply(Replica replica, long index, byte[] payload) {
         return replica.machine.apply(index, payload);
     }
 
-    /** Whether a node that begins anew with an empty disk is told from what it was before. */
+    /** Returns whether the replicas of a node with a wiped disk get new identities. */
     boolean wipedNodesAreNew() {
         return true;
     }
 
-    /** What a replica sends instead of {@code message}. */
+    /** Returns the message that a replica sends in place of {@code message}. */
     RaftMessage sent(Replica from, String to, RaftMessage message) {
         return message;
     }
 
-    /** What comes of an entry that cannot be applied. */
+    /** Handles a failure to apply an entry, by throwing the failure or returning a substitute result. */
     Object applyFailed(RuntimeException failure) {
         throw failure;
     }
 
     /**
-     * Whether a node that meets a fault is watched until it stops: not if a mutation is to be caught by what it leads
-     * to.
+     * Returns whether the simulation checks that a node stops after a fault. A mutation disables this check if the bug
+     * must be detected by its consequences.
      */
     boolean watchesFailStop() {
         return true;
     }
 
-    /** Whether reads are confirmed with the other replicas. */
+    /** Returns whether a replica confirms a read with the other replicas. */
     boolean readsAreConfirmed() {
         return true;
     }
 
-    /** Whether a command that may have been lost with the leadership is called not applied. */
+    /** Returns whether a command with an unknown outcome, such as after a leader change, is reported as not applied. */
     boolean unknownIsNotApplied() {
         return false;
     }
 
-    /** Whether commands are checked for the slots of their shard. */
+    /** Returns whether a shard checks that it owns the slot of a command. */
     boolean checksSlots() {
         return true;
     }
 
-    /** Whether all that it leads to is that something is missing for ever. */
-    boolean leavesItStuck() {
+    /** Returns whether the bug's only symptom is a cluster that never settles. */
+    boolean onlyViolatesLiveness() {
         return false;
     }
 
-    /** Whether it only shows where shards split, merge and move. */
+    /** Returns whether the bug shows only when shards split, merge and move. */
     boolean needsElasticity() {
         return false;
     }
 
-    /** How a process takes over what splits hand over. */
+    /** Returns the object through which a process receives the child shard of a split. */
     SplitHost splitHost(ElasticHost host, SplitHost real) {
         return real;
     }
 
-    /** What drivers can do. */
+    /** Returns the actions that placement drivers use. */
     Actions actions(Actions real) {
         return real;
     }
 
-    /** What becomes of a driver's change of the catalog. */
+    /** Returns the command that is proposed in place of a driver's change to the catalog. */
     Command ofDriver(Command change) {
         return change;
     }
 
-    /** What a confirmed read is answered with. */
+    /** Returns the result that the client receives for a confirmed read. */
     QueryResult answer(Query query, QueryResult real) {
         return real;
     }

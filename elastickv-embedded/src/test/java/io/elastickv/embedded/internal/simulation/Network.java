@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * Drops, delays, duplicates and reorders what is sent, and cuts links in one direction or both. Nodes have the numbers
- * from 0 on, clients those after them.
+ * A network that drops, delays, duplicates and reorders messages, and cuts links in one or both directions. Endpoints
+ * are numbered from 0, with the nodes first and the clients after them.
  */
 final class Network {
 
@@ -34,7 +34,7 @@ final class Network {
         this.maxDelayNanos = usualDelayNanos;
     }
 
-    /** Between replicas: may be lost, delayed, duplicated, and overtaken. */
+    /** Sends a message between replicas. The message may be lost, delayed, duplicated or overtaken. */
     void send(int from, int to, Runnable delivery) {
         messages++;
         if (isLost(from, to)) {
@@ -65,7 +65,7 @@ final class Network {
         return true;
     }
 
-    /** A call or its answer: a client counts its attempts, so these are not duplicated behind its back. */
+    /** Sends a request or a response. These messages are never duplicated, because a client counts its attempts. */
     void call(int from, int to, Runnable delivery) {
         messages++;
         if (!isLost(from, to)) {
@@ -93,7 +93,7 @@ final class Network {
         }
     }
 
-    /** Two halves that do not hear of each other; clients are in either. */
+    /** Splits the nodes and clients into two partitions. Each bit of {@code sides} selects the side of one endpoint. */
     void halve(long sides) {
         for (int i = 0; i < cut.length; i++) {
             for (int j = 0; j < cut.length; j++) {

@@ -19,7 +19,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A machine: a disk, a clock, which replicas are here, and the process, if it runs. */
+/** A simulated machine with a disk, a wall clock, its assigned replicas, and at most one running process. */
 final class Node {
 
     private static final long BASE_WALL_MILLIS = 1_700_000_000_000L;
@@ -27,7 +27,7 @@ final class Node {
     enum State {
         DOWN,
         UP,
-        /** The process refused to start on this disk. */
+        /** The process refused to start from this disk. */
         REFUSED
     }
 
@@ -36,11 +36,13 @@ final class Node {
     final String name;
     final SimulatedDisk disk;
 
-    /** The replicas that belong here, by group: what a node's directory says, durably. */
+    /** The member IDs of this node's replicas, by group. A real node stores them durably in its data directory. */
     final TreeMap<Integer, String> holds = new TreeMap<>();
 
-    /** Groups whose replica was removed from here and has not been cleared away yet, durably too. */
-    private final TreeSet<Integer> leavings = new TreeSet<>();
+    /**
+     * The groups whose replicas were removed from this node but whose files remain. This set also survives restarts.
+     */
+    private final TreeSet<Integer> pendingDeletions = new TreeSet<>();
 
     private final Path directory;
     private final SplittableRandom random;
@@ -50,15 +52,15 @@ final class Node {
     long wallOffsetMillis;
     long maxSyncNanos;
 
-    /** The disk was damaged behind the process's back. */
+    /** Whether the disk has lost or corrupted data without the process noticing. */
     boolean damaged;
 
     private int boots;
 
-    /** The identity of its directory. */
+    /** The ID of the node's data directory. */
     String nodeId;
 
-    /** The directory is part of the cluster. */
+    /** Whether the data directory has joined the cluster. */
     private boolean joined;
 
     Node(Simulation simulation, int number, SplittableRandom random) {
@@ -67,7 +69,7 @@ final class Node {
         this.name = "n" + (number + 1);
         this.random = random;
         this.disk = new SimulatedDisk(random.split());
-        this.disk.lie = simulation.mutation.lie();
+        this.disk.misbehavior = simulation.mutation.misbehavior();
         this.disk.setShortWrites(simulation.scenario.shortWrites);
         this.directory = Path.of("/" + name);
         this.nodeId = nodeId(number, 0);
@@ -115,7 +117,7 @@ final class Node {
         return process != null && process.isRunning();
     }
 
-    // ---- life and death
+    // ---- starting and stopping
 
     void start() {
         if (state != State.DOWN) {
@@ -136,7 +138,7 @@ final class Node {
                 started.recover(
                         replica.getKey(),
                         replica.getValue(),
-                        simulation.membersAtFirst(replica.getKey(), replica.getValue()));
+                        simulation.initialConfiguration(replica.getKey(), replica.getValue()));
             }
             if (started.elastic != null) {
                 started.elastic.stack.open(joined);
@@ -144,10 +146,10 @@ final class Node {
             }
             process = started;
             state = State.UP;
-            damaged &= !simulation.scenario.memory; // opening has read all of the log
+            damaged &= !simulation.scenario.memory; // Opening the log has verified all of it.
             started.start();
-            for (int group : leavings) {
-                started.clearAway(group, () -> leavings.remove(group));
+            for (int group : pendingDeletions) {
+                started.deleteRemoved(group, () -> pendingDeletions.remove(group));
             }
         } catch (LogException | IOException | UncheckedIOException | IllegalStateException e) {
             refused(e);
@@ -164,24 +166,24 @@ final class Node {
         if (message == null || !message.contains(directory.toString())) {
             simulation.oracle.violated("clear messages", name + " refuses to start without naming the file: " + e);
         }
-        if (disk.faultMet != null) {
+        if (disk.injectedError != null) {
             disk.forgetFault();
             simulation.time.after(random.nextLong(SECOND), this::start);
         } else if (damaged) {
             state = State.REFUSED;
             simulation.refusals++;
-            // Whoever runs it puts an empty disk in its place.
+            // The operator replaces the disk with an empty disk.
             simulation.time.after(random.nextLong(5 * SECOND), () -> {
                 if (state == State.REFUSED) {
                     wipe();
                 }
             });
         } else {
-            simulation.oracle.violated("recovery", name + " refuses to start on a sound disk: " + e);
+            simulation.oracle.violated("recovery", name + " refuses to start on an undamaged disk: " + e);
         }
     }
 
-    /** The process is no more. */
+    /** Kills the process. */
     void kill() {
         if (state == State.UP) {
             disk.kill();
@@ -206,7 +208,7 @@ final class Node {
         }
     }
 
-    /** Begins anew with an empty disk: all that this node ever stored, voted and acknowledged is gone. */
+    /** Restarts with an empty disk. The node loses all its data, votes and acknowledged entries. */
     void wipe() {
         end();
         disk.wipe();
@@ -214,7 +216,7 @@ final class Node {
         if (simulation.mutation.wipedNodesAreNew()) {
             holds.clear();
         }
-        leavings.clear();
+        pendingDeletions.clear();
         damaged = false;
         state = State.DOWN;
         simulation.wipes++;
@@ -230,32 +232,32 @@ final class Node {
 
     // ---- replicas
 
-    /** Makes a replica that knows nothing; false if that is not possible now. */
+    /** Creates an empty replica, and returns false if the node cannot create it at present. */
     boolean create(int group, String member) {
-        if (process == null || !process.isRunning() || holds.containsKey(group) || leavings.contains(group)) {
+        if (process == null || !process.isRunning() || holds.containsKey(group) || pendingDeletions.contains(group)) {
             return false;
         }
         holds.put(group, member);
         try {
             process.recover(group, member, Configuration.EMPTY);
         } catch (LogException | IOException | IllegalStateException e) {
-            // As if the process had ended in the middle: the restart sees what to make of it.
+            // Treat the failure as a crash. Recovery handles the partly created replica.
             restartAfterFault();
         }
         return true;
     }
 
-    /** Removes the replica, which is no member any more. */
+    /** Removes a replica that has left its group. */
     void drop(int group) {
         if (process != null && process.isRunning()) {
             holds.remove(group);
-            leavings.add(group);
+            pendingDeletions.add(group);
             process.drop(group);
-            process.clearAway(group, () -> leavings.remove(group));
+            process.deleteRemoved(group, () -> pendingDeletions.remove(group));
         }
     }
 
-    /** Does {@code action} with each replica, on the loop; not if the process is not there. */
+    /** Runs {@code action} for each replica on the event loop. Does nothing if the process is down. */
     void withReplicas(Consumer<Replica> action) {
         if (process != null) {
             SimProcess running = process;

@@ -18,19 +18,21 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whoever says which nodes shall have a replica of which group, and works towards it one change at a time: makes
- * replicas, has them added, promoted and removed, and clears away those that are no members any more. It sees the
- * cluster from outside, but what it asks of a group it asks of the leader and believes only what is committed.
+ * Decides which nodes should host each group, and reaches that placement one change at a time. The operator creates
+ * replicas, has them added, promoted and removed, and deletes the replicas of former members. It can inspect every node
+ * directly, but sends its changes to the leader and relies only on committed configurations.
  */
 final class Operator {
 
     private final Simulation simulation;
     private final SplittableRandom random;
 
-    /** Where the replicas of each group shall be. */
+    /** The nodes that should host each group. */
     private final List<TreeSet<Integer>> wanted = new ArrayList<>();
 
-    /** Members that were in a committed configuration, with the commit index at which they were seen there. */
+    /**
+     * For each group, the members of committed configurations, with the latest commit index at which each was a member.
+     */
     private final List<Map<String, Long>> seen = new ArrayList<>();
 
     private int keys;
@@ -45,7 +47,7 @@ final class Operator {
         }
     }
 
-    /** Places the first replicas. */
+    /** Places the initial replicas of a group, and returns their member IDs. */
     List<String> place(int group) {
         TreeSet<Integer> where = wanted.get(group);
         while (where.size() < simulation.scenario.replicas) {
@@ -60,7 +62,9 @@ final class Operator {
         return members;
     }
 
-    /** Moves a replica to another node or, if there is none, takes it out for a while. */
+    /**
+     * Moves a replica to another node. If the target already hosts the group, removes the replica temporarily instead.
+     */
     void move(int group, int from, int to, long lastsNanos) {
         TreeSet<Integer> where = wanted.get(group);
         if (where.size() < 3 || !where.remove(from)) {
@@ -87,7 +91,7 @@ final class Operator {
         });
     }
 
-    /** The leader with the highest term, if it runs. */
+    /** Returns the leader with the highest term, or null if there is none or its process is not running. */
     @Nullable
     Replica leader(int group) {
         Replica best = null;
@@ -107,9 +111,9 @@ final class Operator {
     private void step(int group, Replica leader) {
         ReplicaStatus status = leader.group.status();
         Configuration committed = status.committedConfiguration();
-        clearAway(group, committed, status.commitIndex());
+        deleteRemoved(group, committed, status.commitIndex());
         if (!leader.group.configuration().equals(committed)) {
-            return; // a change is under way
+            return; // A membership change is in progress.
         }
         MemberChange change = next(group, leader, committed);
         if (change != null) {
@@ -160,7 +164,7 @@ final class Operator {
                 return node.create(group, fresh) ? new MemberChange.AddLearner(fresh) : null;
             }
             if (!committed.contains(held) && !seen.get(group).containsKey(held)) {
-                return new MemberChange.AddLearner(held); // it was made, but its adding came to nothing
+                return new MemberChange.AddLearner(held); // The replica exists, but was never added.
             }
         }
         return surplus != null
@@ -171,7 +175,10 @@ final class Operator {
                 : null;
     }
 
-    /** As a node asks before it takes a member out: whether a majority of the rest is there and has its log. */
+    /**
+     * Returns whether a majority of the remaining voters is running with an intact log. A real node makes the same
+     * check before it removes a member.
+     */
     private boolean canVoteWithout(int group, String voter, Configuration committed) {
         Configuration without = committed.without(voter);
         long able = without.voters().stream()
@@ -203,8 +210,8 @@ final class Operator {
         return false;
     }
 
-    /** Who was a member, and is none by what was committed since, never will be one again. */
-    private void clearAway(int group, Configuration committed, long commitIndex) {
+    /** Deletes the replicas whose removal is committed. A removed member never rejoins its group. */
+    private void deleteRemoved(int group, Configuration committed, long commitIndex) {
         Map<String, Long> members = seen.get(group);
         for (String member : committed.members()) {
             members.merge(member, commitIndex, Math::max);
@@ -220,22 +227,22 @@ final class Operator {
         }
     }
 
-    /** Whether every group is well and has replicas enough to go on without any one of them. */
+    /** Returns whether every group is healthy and has enough replicas to survive the loss of any one replica. */
     boolean canLoseOne() {
-        return wanted.stream().allMatch(where -> where.size() >= 3) && allIsWell();
+        return wanted.stream().allMatch(where -> where.size() >= 3) && allGroupsHealthy();
     }
 
-    /** Whether every group has all that it shall have, and all of them have what is committed. */
-    boolean allIsWell() {
+    /** Returns whether every group has exactly its intended replicas, and every replica has all committed entries. */
+    boolean allGroupsHealthy() {
         for (int group = 0; group < simulation.scenario.groups; group++) {
-            if (!isWell(group)) {
+            if (!isHealthy(group)) {
                 return false;
             }
         }
         return true;
     }
 
-    private boolean isWell(int group) {
+    private boolean isHealthy(int group) {
         Replica leader = leader(group);
         if (leader == null) {
             return false;

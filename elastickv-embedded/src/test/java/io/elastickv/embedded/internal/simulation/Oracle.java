@@ -10,22 +10,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees everything and forgets nothing: Raft's safety properties (Ongaro, figure 3.2) over all groups, checked at the
- * event that breaks them. It only takes note of a violation, because what is thrown within a loop would be caught
- * there.
+ * Checks Raft's safety properties (Ongaro, figure 3.2) for all groups, at the event that violates them. The oracle
+ * records a violation instead of throwing it, because an event loop would catch the exception.
  */
 final class Oracle {
 
     private static final class Facts {
 
-        /** Who led a term. */
+        /** The leader of each term. */
         final Map<Long, String> leaders = new HashMap<>();
-        /** Whom somebody voted for in a term. */
+        /** The candidate that received each vote, by voter and term. */
         final Map<String, String> votes = new HashMap<>();
-        /** What stands at an index in a term, as a digest of the entry and of the term before it. */
+        /** A digest of each entry and the term of its predecessor, by index and term. */
         final Map<Long, Long> entries = new HashMap<>();
 
-        // By index: what was applied there first, the entry's term, and the term in which it was.
+        // By index: the digest of the first application, the entry's term, and the term in which it was first applied.
         long[] applied = new long[256];
         long[] appliedTerm = new long[256];
         long[] appliedInTerm = new long[256];
@@ -44,9 +43,9 @@ final class Oracle {
         return groups.computeIfAbsent(group, g -> new Facts());
     }
 
-    void violated(String promise, String what) {
+    void violated(String property, String what) {
         if (violation == null) {
-            violation = new Violation(promise, what);
+            violation = new Violation(property, what);
         }
     }
 
@@ -56,7 +55,7 @@ final class Oracle {
         }
     }
 
-    /** Election safety, and leader completeness. */
+    /** Checks election safety and leader completeness. */
     void leads(int group, String member, long term, RaftCore core) {
         Facts facts = facts(group);
         String other = facts.leaders.putIfAbsent(term, member);
@@ -86,7 +85,7 @@ final class Oracle {
         return index >= core.firstIndex() - 1 && index <= core.lastIndex();
     }
 
-    /** Log matching, and that nobody votes twice. */
+    /** Checks log matching, and that no member votes for two candidates in one term. */
     void sent(int group, String from, String to, RaftMessage message) {
         if (message instanceof RaftMessage.AppendRequest append) {
             long previousTerm = append.prevTerm();
@@ -112,15 +111,15 @@ final class Oracle {
         if (other != null && other != digest) {
             violated(
                     "log matching",
-                    "group " + group + ": " + member + " has another entry " + entry.index() + " of term "
-                            + entry.term() + " than somebody else");
+                    "group " + group + ": " + member + " and another member disagree about entry " + entry.index()
+                            + " of term " + entry.term());
         }
     }
 
     /**
-     * State machine safety: at each index everybody applies the same, with the same result.
+     * Checks state machine safety: at each index, all replicas apply the same command with the same result.
      *
-     * @return whether nobody has applied it before
+     * @return whether this replica is the first to apply the entry
      */
     boolean applied(int group, String member, long index, long entryTerm, long inTerm, long digest) {
         Facts facts = facts(group);
@@ -140,14 +139,15 @@ final class Oracle {
         } else if (facts.applied[at] != digest) {
             violated(
                     "state machine safety",
-                    "group " + group + ": " + member + " applies another entry " + index
-                            + ", or with another result, than somebody before: here it is of term " + entryTerm
-                            + ", there of " + facts.appliedTerm[at]);
+                    "group " + group + ": " + member + " applies entry " + index
+                            + " with a different command or result than an earlier application; its term is "
+                            + entryTerm
+                            + ", and the earlier term was " + facts.appliedTerm[at]);
         }
         return false;
     }
 
-    /** The highest index that was applied anywhere. */
+    /** Returns the highest index that any replica of the group has applied. */
     long lastApplied(int group) {
         return facts(group).last;
     }

@@ -16,10 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
-/** Runs the placement's driver in rounds while its process leads the catalog, as a node does. */
+/** Runs the placement driver's planning passes while this process leads the catalog, as a real node does. */
 final class Placement implements EventSink {
 
-    /** Ends a round of a driver whose process is no more; nothing may catch it. */
+    /** Aborts the planning pass of a driver whose process has died. The driver must not catch this error. */
     private static final class Killed extends Error {
         private static final long serialVersionUID = 1;
 
@@ -75,7 +75,7 @@ final class Placement implements EventSink {
         });
     }
 
-    /** Somebody asks for something; it is done in the next round, or never. */
+    /** Queues a request for the next planning pass. The request is lost if this driver never runs another pass. */
     void ask(Request request) {
         requests.add(request);
     }
@@ -111,8 +111,8 @@ final class Placement implements EventSink {
     // ---- waiting
 
     /**
-     * Lets the simulation go on until there is a result. A driver elsewhere may have a round within this one's wait;
-     * then this one goes on after that, as a slow one would.
+     * Runs the simulation until the future completes or times out. Another driver may run a planning pass during this
+     * wait. This driver then continues only after that pass, like a slow thread.
      */
     <T> T get(CompletableFuture<T> future, long nanos)
             throws ExecutionException, InterruptedException, TimeoutException {
@@ -120,7 +120,7 @@ final class Placement implements EventSink {
         process.after(1, process::wakeUp);
         process.after(nanos, () -> due[0] = true);
         while (!future.isDone() && !due[0] && !ended) {
-            if (!process.simulation.goOn()) {
+            if (!process.simulation.runNextEvent()) {
                 throw new Killed();
             }
         }
@@ -133,7 +133,7 @@ final class Placement implements EventSink {
         return future.get();
     }
 
-    /** The process is no more. */
+    /** Records that the process has ended. */
     void end() {
         ended = true;
     }

@@ -30,10 +30,10 @@ import java.util.random.RandomGenerator;
 /** The deliberate bugs that the whole-stack simulation must detect. */
 enum PlantedBug {
     /** The disk ignores all syncs. */
-    NOTHING_IS_SYNCED(new Lying(SimulatedDisk.Lie.NO_SYNC)),
+    NOTHING_IS_SYNCED(new MisbehavingDisk(SimulatedDisk.Misbehavior.NO_SYNC)),
 
     /** A write is acknowledged shortly before it is synced. */
-    ACKNOWLEDGED_BEFORE_THE_SYNC(new Lying(SimulatedDisk.Lie.LATE_SYNC) {
+    ACKNOWLEDGED_BEFORE_THE_SYNC(new MisbehavingDisk(SimulatedDisk.Misbehavior.LATE_SYNC) {
         @Override
         Set<Fault.Kind> faults() {
             return EnumSet.of(Fault.Kind.POWER_CUT, Fault.Kind.POWER_CUT_OF_ALL, Fault.Kind.CRASH_WHILE_WRITING);
@@ -41,7 +41,7 @@ enum PlantedBug {
     }),
 
     /** A failed append is acknowledged. */
-    FAILED_APPENDS_ARE_ACKNOWLEDGED(new Lying(SimulatedDisk.Lie.ERRORS_SWALLOWED) {
+    FAILED_APPENDS_ARE_ACKNOWLEDGED(new MisbehavingDisk(SimulatedDisk.Misbehavior.ERRORS_SWALLOWED) {
         @Override
         boolean watchesFailStop() {
             return false;
@@ -145,7 +145,7 @@ enum PlantedBug {
     CHECKPOINTS_WITHOUT_COPY_ON_WRITE(new Mutation() {
         @Override
         GroupSnapshots snapshots(Replica replica, GroupSnapshots real) {
-            return new BadSnapshots(BadSnapshots.Mistake.NOT_HELD, replica, real);
+            return new BadSnapshots(BadSnapshots.Mistake.NO_COPY_ON_WRITE, replica, real);
         }
     }),
 
@@ -219,7 +219,7 @@ enum PlantedBug {
     SESSIONS_ARE_NOT_HANDED_OVER(new Elastic() {
         @Override
         Set<Fault.Kind> faults() {
-            return EnumSet.of(Fault.Kind.LOSSY, Fault.Kind.LAGGARD_NETWORK, Fault.Kind.CUT_ONE_WAY);
+            return EnumSet.of(Fault.Kind.LOSSY, Fault.Kind.SLOW_NETWORK, Fault.Kind.CUT_ONE_WAY);
         }
 
         @Override
@@ -255,7 +255,7 @@ enum PlantedBug {
         }
 
         @Override
-        boolean leavesItStuck() {
+        boolean onlyViolatesLiveness() {
             return true;
         }
 
@@ -270,13 +270,13 @@ enum PlantedBug {
     /** The source of a merge deletes a chunk before the target has stored the chunk. */
     DROPPED_BEFORE_IT_IS_TAKEN_IN(new Elastic() {
         @Override
-        boolean leavesItStuck() {
+        boolean onlyViolatesLiveness() {
             return true;
         }
 
         @Override
         Actions actions(Actions real) {
-            return new OtherActions(real) {
+            return new ForwardingActions(real) {
                 @Override
                 public Answer give(int shard, long expectedEpoch, long epoch, SlotRange piece, int to) {
                     Answer given = super.give(shard, expectedEpoch, epoch, piece, to);
@@ -380,17 +380,17 @@ enum PlantedBug {
         }
     }
 
-    private static class Lying extends Mutation {
+    private static class MisbehavingDisk extends Mutation {
 
-        private final SimulatedDisk.Lie lie;
+        private final SimulatedDisk.Misbehavior misbehavior;
 
-        Lying(SimulatedDisk.Lie lie) {
-            this.lie = lie;
+        MisbehavingDisk(SimulatedDisk.Misbehavior misbehavior) {
+            this.misbehavior = misbehavior;
         }
 
         @Override
-        SimulatedDisk.Lie lie() {
-            return lie;
+        SimulatedDisk.Misbehavior misbehavior() {
+            return misbehavior;
         }
     }
 

@@ -8,8 +8,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The simulation notices each planted bug within some seeds; by its consequences, not because something is merely
- * stuck.
+ * Checks that the simulation finds each {@link PlantedBug} within a bounded number of seeds. A stuck cluster counts as
+ * a detection only for bugs that have no other symptom.
  */
 @Tag("simulation")
 @Tag("slow")
@@ -20,8 +20,8 @@ class PlantedBugsTest {
     private static final int SEEDS = Integer.getInteger("sim.bug.seeds", 1_000);
 
     /**
-     * The seeds that showed what is rare when it was searched last. They are tried first; if they do not show it any
-     * more, all are.
+     * The seeds that most recently exposed the rare bugs. The test tries such a seed first, and searches all seeds if
+     * that seed does not expose the bug.
      */
     private static final Map<PlantedBug, Integer> SHOWN_BY = Map.of(
             PlantedBug.READS_WITHOUT_A_ROUND, 16,
@@ -46,7 +46,7 @@ class PlantedBugsTest {
                         .run();
             } catch (Violation e) {
                 String message = String.valueOf(e.getMessage());
-                if (message.startsWith("liveness") && !bug.mutation.leavesItStuck()) {
+                if (message.startsWith("liveness") && !bug.mutation.onlyViolatesLiveness()) {
                     stuck++;
                 } else {
                     found = message;

@@ -12,13 +12,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.slf4j.LoggerFactory;
 
-/** Thousands of simulated nodes would log what thousands of nodes log; {@code -Dsim.log} lets them. */
+/** Disables logging for tests that simulate thousands of nodes. {@code -Dsim.log=true} enables the logging. */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(Quiet.Silence.class)
 @interface Quiet {
 
-    /** Switches the logging of the whole stack off, and on again. */
+    /** Sets the log level of the whole stack before the tests, and restores it afterwards. */
     final class Silence implements BeforeAllCallback, AfterAllCallback {
 
         @Override

@@ -34,19 +34,19 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A replica as a node makes it, watched by the oracle. */
+/** A replica that is assembled as in a real node, and reports its actions to the {@link Oracle}. */
 final class Replica implements StateMachine, GroupListener {
 
     static final StorageOptions STORAGE = new StorageOptions(16, 16, 4, 1024);
 
-    /** How often the whole state is compared. */
+    /** The number of log indexes between comparisons of the whole state. */
     private static final int COMPARE_EVERY = 16;
 
     final SimProcess process;
     final int groupId;
     final String member;
     final CheckpointDirectory directory;
-    /** Of a shard that stays as it is. */
+    /** The store of a fixed shard, or null in elastic scenarios. */
     final @Nullable ShardStore store;
 
     final ShardStateMachine machine;
@@ -102,7 +102,7 @@ final class Replica implements StateMachine, GroupListener {
         endpoint = new ShardEndpoint(group, machine, process.loop());
     }
 
-    /** Of what a node's own factory has made and recovered. */
+    /** Creates a replica from the parts that the production shard factory has created and recovered. */
     Replica(
             SimProcess process,
             int groupId,
@@ -151,7 +151,7 @@ final class Replica implements StateMachine, GroupListener {
         }
     }
 
-    /** One with nothing applied. */
+    /** Returns a new state machine that has applied no entries. */
     ShardStateMachine emptyMachine() {
         ShardStore empty = new ShardStore(
                 StorageEngine.HEAP, STORAGE, Keys.firstSlot(groupId), Keys.lastSlot(groupId), KeySlot::of);
@@ -181,7 +181,7 @@ final class Replica implements StateMachine, GroupListener {
         simulation.compactions += core.firstIndex() > 1 ? 1 : 0;
     }
 
-    // ---- for clients, on the loop
+    // ---- client requests, on the event loop
 
     void write(byte[] envelope, Reply reply) {
         endpoint.write(envelope, new ProposalCallback() {
@@ -224,19 +224,19 @@ final class Replica implements StateMachine, GroupListener {
         });
     }
 
-    /** Removes what has expired, as a leader does now and then. */
+    /** Proposes the removal of expired keys, as a real leader does periodically. */
     void evictExpired() {
         var expired = machine.collectExpired(group.clockMillis(), 10);
         if (!expired.isEmpty()) {
-            write(CommandCodec.encode(Envelope.of(new Command.EvictExpired(expired))), Reply.TO_NOBODY);
+            write(CommandCodec.encode(Envelope.of(new Command.EvictExpired(expired))), Reply.IGNORE);
         }
     }
 
-    /** Has other limits come into force, as a leader does once all members know how. */
+    /** Proposes new session limits, as a real leader does once all members support them. */
     void limitSessions() {
         SessionLimits limits = simulation.scenario.laterLimits;
         if (machine.wantsLimits(limits, group.clockMillis())) {
-            write(CommandCodec.encode(Envelope.of(limits.command())), Reply.TO_NOBODY);
+            write(CommandCodec.encode(Envelope.of(limits.command())), Reply.IGNORE);
         }
     }
 

@@ -4,11 +4,11 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.QueryResult;
 import org.jspecify.annotations.Nullable;
 
-/** How a request ends: exactly one of these is called, on the replica's loop. */
+/** Receives the outcome of a request. Exactly one method is called, on the replica's event loop. */
 interface Reply {
 
-    /** For requests whose end nobody waits for. */
-    Reply TO_NOBODY = new Reply() {
+    /** Ignores the outcome. */
+    Reply IGNORE = new Reply() {
         @Override
         public void applied(CommandResult result) {}
 
@@ -22,20 +22,20 @@ interface Reply {
         public void unknown() {}
     };
 
-    /** The command was applied. */
+    /** Reports that the command was applied. */
     void applied(CommandResult result);
 
-    /** The query was answered. */
+    /** Reports the result of the query. */
     void answered(QueryResult result);
 
-    /** There is no replica here that could have answered. */
+    /** Reports that the node hosts no replica of the group. */
     default void notHere() {
         refused(null);
     }
 
-    /** Nothing came of this request, and nothing ever will. */
+    /** Reports that the request has not taken effect and never will. */
     void refused(@Nullable String leaderHint);
 
-    /** The command may be applied, or not. */
+    /** Reports that the command may or may not be applied. */
     void unknown();
 }

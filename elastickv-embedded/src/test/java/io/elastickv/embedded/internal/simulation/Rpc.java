@@ -9,7 +9,10 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** A call from one process to another, as the nodes' channel makes it: answered once, or failed after the timeout. */
+/**
+ * An RPC between two simulated processes. As on the real channel, the RPC receives one response or fails after its
+ * timeout.
+ */
 final class Rpc implements Responder {
 
     private final SimProcess caller;
@@ -53,19 +56,19 @@ final class Rpc implements Responder {
 
     private void handle(@Nullable RpcHandler handler, String from, byte[] payload) {
         if (handler == null) {
-            return; // the process is about to begin
+            return; // The process is still starting.
         }
         try {
             handler.handle(from, ByteBuffer.wrap(payload).asReadOnlyBuffer(), this);
         } catch (RuntimeException e) {
-            caller.simulation.note(payload.length); // no answer
+            caller.simulation.note(payload.length); // The caller receives no response.
         }
     }
 
-    private void end(Runnable told) {
+    private void end(Runnable completion) {
         if (!over) {
             over = true;
-            told.run();
+            completion.run();
         }
     }
 
@@ -80,12 +83,12 @@ final class Rpc implements Responder {
             all.writeBytes(part);
         }
         byte[] answer = all.toByteArray();
-        Runnable told = () -> caller.after(
+        Runnable completion = () -> caller.after(
                 1, () -> end(() -> callback.success(ByteBuffer.wrap(answer).asReadOnlyBuffer())));
         if (caller.node == callee) {
-            told.run();
+            completion.run();
         } else {
-            caller.simulation.network.call(callee.number, caller.node.number, told);
+            caller.simulation.network.call(callee.number, caller.node.number, completion);
         }
     }
 

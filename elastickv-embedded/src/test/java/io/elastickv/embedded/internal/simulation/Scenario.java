@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * What a seed stands for: the size of the cluster, its settings, its clients, and the faults. Each scenario leaves out
- * some kinds of faults altogether, so that the others get to meet (Groce et al., "Swarm Testing", ISSTA 2012).
+ * The cluster size, settings, clients and faults that a seed generates. Each scenario omits some kinds of faults
+ * entirely, so that the remaining kinds coincide more often (Groce et al., "Swarm Testing", ISSTA 2012).
  */
 final class Scenario {
 
@@ -32,13 +32,13 @@ final class Scenario {
     final long faultyNanos;
     final boolean shortWrites;
 
-    /** Whether nothing is synced but terms and votes. */
+    /** Whether the nodes run with {@code Durability.MEMORY}, which syncs terms and votes but not commands. */
     final boolean memory;
 
     final int segmentBytes;
     final SessionLimits sessionLimits;
 
-    /** Those that leaders put into force. */
+    /** The session limits that leaders propose during the run. */
     final SessionLimits laterLimits;
 
     final CheckpointPolicy checkpoints;
@@ -50,21 +50,21 @@ final class Scenario {
     /** Whether shards split, merge and move. */
     final boolean elastic;
 
-    /** How often somebody wants a shard to be otherwise. */
-    final long wishNanos;
+    /** The average interval between administrative requests to the placement driver. */
+    final long adminRequestNanos;
 
     final DriverSettings driverSettings;
 
-    /** What a merge moves at once, unless it has grown meanwhile. */
+    /** The target size of a merge chunk. A chunk can be larger if its slots grow after they were measured. */
     final int pieceBytes;
 
-    /** Whether leaders read under leases. */
+    /** Whether leaders serve reads under leases. */
     final boolean leases;
 
-    /** Whether all clients pause now and then, and groups become quiescent. */
+    /** Whether all clients pause periodically, so that groups become quiescent. */
     final boolean idles;
 
-    /** What an entry may have in which that is taken in: often less than what was given. */
+    /** The maximum size of a log entry that carries merged data. This size is often smaller than a merge chunk. */
     final int entryBytes;
 
     /** Appends above this size use the bulk connection. */
@@ -113,7 +113,7 @@ final class Scenario {
         tuning = random.split();
         faults = drawFaults(only, random);
         SplittableRandom more = new SplittableRandom(seed * 0x2545F4914F6CDD1DL);
-        wishNanos = (100 + more.nextInt(1_500)) * MILLI;
+        adminRequestNanos = (100 + more.nextInt(1_500)) * MILLI;
         long grace = 2_000L + more.nextInt(20_000);
         driverSettings = new DriverSettings(
                 PlanSettings.DEFAULT.withGraceMillis(grace), 500, 8_000, 20_000, 3_000, 3_000, 2_000, 4);
@@ -155,12 +155,12 @@ final class Scenario {
         return drawn;
     }
 
-    /** Whether sessions are never too many, and never idle for too long by any clock. */
+    /** Returns whether the session limits are so generous that no session is closed for capacity or idleness. */
     boolean neverClosesSessions() {
         return elastic && sessionLimits.equals(SessionLimits.FIRST);
     }
 
-    /** The settings of one replica; small windows and caches, so that their edges are met. */
+    /** Returns the settings of one replica. Windows and caches are small, so that a run reaches their limits. */
     RaftConfig raftConfig(String self) {
         return new RaftConfig(
                 self,
@@ -188,7 +188,10 @@ final class Scenario {
                 + (leases ? ", leases" : "") + (idles ? ", idles" : "");
     }
 
-    /** How much longer all clients pause at this time: three election timeouts of eight, if at all. */
+    /**
+     * Returns the remaining time of the clients' common pause. In idle scenarios, the clients pause for three of every
+     * eight election timeouts.
+     */
     long pauseNanos(long nowNanos) {
         return idles ? Math.max(0, 3 * electionNanos - nowNanos % (8 * electionNanos)) : 0;
     }

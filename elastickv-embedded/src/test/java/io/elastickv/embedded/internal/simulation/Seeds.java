@@ -7,16 +7,18 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Runs seeds, and says of one that fails how to run it again, with as few of its faults as will do. */
+/**
+ * Runs seeds. For a failing seed, this class reports a command that replays the failure with as few faults as possible.
+ */
 final class Seeds {
 
     private static final long SHRINK_NANOS = 20_000_000_000L;
 
     private Seeds() {}
 
-    /** Runs seeds {@code first} to {@code first + count - 1} on {@code threads} threads. */
-    static Figures run(long first, long count, int threads, boolean elastic) throws InterruptedException {
-        Figures figures = new Figures();
+    /** Runs the seeds {@code first} to {@code first + count - 1} on {@code threads} threads. */
+    static RunStatistics run(long first, long count, int threads, boolean elastic) throws InterruptedException {
+        RunStatistics figures = new RunStatistics();
         AtomicLong next = new AtomicLong(first);
         AtomicReference<@Nullable AssertionError> failed = new AtomicReference<>();
         Runnable work = () -> {
@@ -47,8 +49,8 @@ final class Seeds {
         return figures;
     }
 
-    /** Runs one seed; what is wrong with it, or null. */
-    static @Nullable AssertionError run(Scenario scenario, @Nullable Set<Integer> faults, Figures figures) {
+    /** Runs one seed, and returns its failure or null. */
+    static @Nullable AssertionError run(Scenario scenario, @Nullable Set<Integer> faults, RunStatistics figures) {
         Simulation simulation = new Simulation(scenario, Mutation.NONE, faults);
         try {
             simulation.run();
@@ -60,10 +62,10 @@ final class Seeds {
     }
 
     private static AssertionError explain(Simulation simulation, @Nullable Set<Integer> faults, Throwable cause) {
-        Set<Integer> needed = faults != null ? faults : shrink(simulation.scenario, promise(cause));
+        Set<Integer> needed = faults != null ? faults : shrink(simulation.scenario, property(cause));
         StringBuilder text = new StringBuilder("seed ").append(simulation.scenario.seed);
         text.append(" (").append(simulation.scenario).append("): ").append(cause.getMessage());
-        text.append("\nThese of its faults suffice:");
+        text.append("\nThese faults are enough to reproduce the failure:");
         for (Fault fault : simulation.scenario.faults) {
             if (needed.contains(fault.number())) {
                 text.append("\n  ").append(fault);
@@ -79,14 +81,14 @@ final class Seeds {
         return new AssertionError(text.toString(), simulation.trace == null ? cause : simulation.trace);
     }
 
-    private static String promise(Throwable e) {
+    private static String property(Throwable e) {
         String message = String.valueOf(e.getMessage());
         int colon = message.indexOf(':');
         return e.getClass().getName() + (colon < 0 ? "" : message.substring(0, colon));
     }
 
-    /** Leaves out faults, in ever smaller portions, as long as the same promise is broken without them. */
-    private static Set<Integer> shrink(Scenario scenario, String promise) {
+    /** Removes faults in progressively smaller batches, as long as the same property is still violated. */
+    private static Set<Integer> shrink(Scenario scenario, String property) {
         long deadlineNanos = System.nanoTime() + SHRINK_NANOS;
         Set<Integer> needed = new TreeSet<>();
         scenario.faults.forEach(fault -> needed.add(fault.number()));
@@ -99,7 +101,7 @@ final class Seeds {
                 for (int i = from; i < Math.min(from + portion, candidates.length); i++) {
                     without.remove(candidates[i]);
                 }
-                if (without.size() < needed.size() && fails(scenario, without, promise)) {
+                if (without.size() < needed.size() && fails(scenario, without, property)) {
                     needed.retainAll(without);
                     fewer = true;
                 }
@@ -112,13 +114,13 @@ final class Seeds {
         return needed;
     }
 
-    private static boolean fails(Scenario scenario, Set<Integer> faults, String promise) {
+    private static boolean fails(Scenario scenario, Set<Integer> faults, String property) {
         try {
             Scenario again = new Scenario(scenario.seed, Mutation.NONE, scenario.elastic);
             new Simulation(again, Mutation.NONE, faults).run();
             return false;
         } catch (RuntimeException | Error e) {
-            return promise(e).equals(promise);
+            return property(e).equals(property);
         }
     }
 }

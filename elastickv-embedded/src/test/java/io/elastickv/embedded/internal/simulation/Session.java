@@ -5,10 +5,10 @@ import java.util.TreeSet;
 /** A client's session with one group. */
 final class Session {
 
-    /** 0 until it is open. */
+    /** The session ID, or 0 until the session is open. */
     long id;
 
-    /** When it was opened, by the log of the group. */
+    /** The group's log time at which the session was opened. */
     long openedMillis;
 
     private long nextSequence = 1;
@@ -23,7 +23,7 @@ final class Session {
         outstanding.remove(sequence);
     }
 
-    /** Answers to all smaller sequences have come, or are not waited for any more. */
+    /** Returns the sequence number below which every command has been answered or abandoned. */
     long ackedBelow(long sequence) {
         return outstanding.isEmpty() ? sequence : Math.min(sequence, outstanding.first());
     }

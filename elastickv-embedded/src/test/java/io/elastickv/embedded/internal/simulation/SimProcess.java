@@ -28,8 +28,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process on a {@link Node}, from its start to its end: one loop, one log, the replicas, and what makes, serves and
- * fetches checkpoints. What real nodes do on threads of their own happens here in events of their own.
+ * One run of a process on a {@link Node}. The process has one event loop, one log, the replicas, and the components
+ * that write checkpoints and transfer snapshots. Work that a real node runs on other threads runs here as separate
+ * events.
  */
 final class SimProcess {
 
@@ -48,7 +49,7 @@ final class SimProcess {
     final Checkpointer checkpointer;
     final NodeLog log;
 
-    /** Null where shards stay as they are. */
+    /** Null if the scenario has fixed shards. */
     final @Nullable ElasticHost elastic;
 
     private final SteppedLoop loop;
@@ -123,13 +124,13 @@ final class SimProcess {
 
     // ---- replicas
 
-    /** Makes the replica with what is known of it; {@code initial}: the members at the beginning of its log. */
+    /** Recovers a replica from the disk and starts it. {@code initial} is the configuration at the start of its log. */
     void recover(int group, String member, Configuration initial) throws IOException {
         CheckpointDirectory directory;
         try {
             directory = CheckpointDirectory.open(node.disk, node.checkpoints(group), group);
         } catch (IOException e) {
-            // As the node's own factory says it.
+            // The production shard factory also names the directory.
             throw new IOException("the checkpoints in " + node.checkpoints(group) + " cannot be read", e);
         }
         Replica replica = new Replica(this, group, member, initial, directory);
@@ -137,7 +138,7 @@ final class SimProcess {
         loop.loop().execute(replica.group::start);
     }
 
-    /** The replica is no member any more. */
+    /** Closes a replica that has left its group. */
     void drop(int group) {
         Replica replica = replicas.remove(group);
         if (replica != null) {
@@ -145,8 +146,8 @@ final class SimProcess {
         }
     }
 
-    /** Removes what a replica that was dropped has left in the log and beside it. */
-    void clearAway(int group, Runnable gone) {
+    /** Deletes the log records and checkpoints of a dropped replica, and then runs {@code gone}. */
+    void deleteRemoved(int group, Runnable gone) {
         onLoop(() -> log.submit(new LogBatch(new LogBatch.Completion() {
                     @Override
                     public void durable() {
@@ -156,7 +157,7 @@ final class SimProcess {
                                         .delete();
                                 gone.run();
                             } catch (IOException e) {
-                                after(SECOND, () -> clearAway(group, gone));
+                                after(SECOND, () -> deleteRemoved(group, gone));
                             }
                         });
                     }
@@ -192,7 +193,7 @@ final class SimProcess {
 
     // ---- faults
 
-    /** Nothing happens here any more. */
+    /** Ends the process. Its pending tasks never run. */
     void end() {
         ended = true;
         held.clear();
@@ -204,8 +205,8 @@ final class SimProcess {
         simulation.installed += figures.counts().installed();
     }
 
-    /** Whether it has ended, and its connections with it: what was on the way did not arrive. */
-    boolean tookItsMessagesAlong() {
+    /** Returns whether the process has ended and its in-flight messages were lost with its connections. */
+    boolean lostInFlightMessages() {
         return ended && connectionsBreak;
     }
 
@@ -243,9 +244,9 @@ final class SimProcess {
 
     private void failed(String what) {
         if (ended || node.disk.hasCrashed()) {
-            return; // the last thoughts of a dead process
+            return; // Failures in a crashed process are expected.
         }
-        if (node.disk.faultMet == null && !failureExpected && !node.damaged) {
+        if (node.disk.injectedError == null && !failureExpected && !node.damaged) {
             simulation.oracle.violated("no needless failure", node.name + ", " + what);
             return;
         }
@@ -256,23 +257,23 @@ final class SimProcess {
         if (!failureReported && !ended) {
             failureReported = true;
             simulation.failures++;
-            // Whoever runs the node sees the message, and starts it again.
+            // The operator sees the error message and restarts the node.
             after(random.nextLong(2 * SECOND), node::restartAfterFault);
         }
     }
 
-    /** Whoever met a fault must say so before long. */
+    /** Checks that the process reports a failure within two seconds of the fault. */
     private void expectFailure(String fault) {
         after(2 * SECOND, () -> {
             if (!failureReported && simulation.mutation.watchesFailStop()) {
-                simulation.oracle.violated("fail-stop", node.name + " went on though " + fault);
+                simulation.oracle.violated("fail-stop", node.name + " kept running after this fault: " + fault);
             }
         });
     }
 
     // ---- work
 
-    /** Does it in this process or, if that has ended, never; if it stands still, when it goes on. */
+    /** Runs the task immediately, or when the process resumes if it is paused. An ended process drops the task. */
     private void now(Runnable task) {
         if (ended) {
             return;
@@ -288,44 +289,47 @@ final class SimProcess {
         simulation.time.after(nanos, () -> now(task));
     }
 
-    /** Does what may block, and takes a while. */
+    /** Runs a blocking task after a random delay. */
     void background(Runnable task) {
         long most = random.nextInt(8) == 0 ? 200 * MILLI : 2 * MILLI;
         after(20 * MICRO + random.nextLong(most), () -> {
-            boolean sound = node.disk.faultMet == null;
+            boolean sound = node.disk.injectedError == null;
             task.run();
-            if (!diesWithTheDisk() && sound) {
-                // A checkpoint that cannot be written is no reason to stop.
+            if (!stopIfDiskCrashed() && sound) {
+                // A failure to write a checkpoint does not stop the node.
                 node.disk.forgetFault();
             }
             wake();
         });
     }
 
-    /** Does what may block, after all such tasks before; what makes and removes replicas must not fail unnoticed. */
+    /**
+     * Runs a blocking task after all earlier control tasks. These tasks create and remove replicas, so a disk fault
+     * during such a task counts as a failure of the node.
+     */
     void control(Runnable task) {
         long most = random.nextInt(8) == 0 ? 200 * MILLI : 2 * MILLI;
         controlFreeNanos = Math.max(controlFreeNanos, simulation.time.now()) + 20 * MICRO + random.nextLong(most);
         after(controlFreeNanos - simulation.time.now(), () -> {
-            boolean sound = node.disk.faultMet == null;
+            boolean sound = node.disk.injectedError == null;
             try {
                 task.run();
             } catch (UncheckedIOException e) {
-                simulation.note(1); // a node logs it, and whoever runs it sees that
+                simulation.note(1); // A real node logs the error for its operator.
             }
-            if (!diesWithTheDisk() && sound && node.disk.faultMet != null) {
+            if (!stopIfDiskCrashed() && sound && node.disk.injectedError != null) {
                 reportFailure();
             }
             wakeUp();
         });
     }
 
-    /** Something may be waiting on the loop. */
+    /** Wakes the event loop, which may have pending tasks. */
     void wakeUp() {
         wake();
     }
 
-    private boolean diesWithTheDisk() {
+    private boolean stopIfDiskCrashed() {
         if (!node.disk.hasCrashed()) {
             return false;
         }
@@ -339,7 +343,7 @@ final class SimProcess {
         return true;
     }
 
-    /** Does {@code task} on the loop, or never if the process is not there. */
+    /** Runs {@code task} on the event loop. An ended process drops the task. */
     void onLoop(Runnable task) {
         now(() -> {
             loop.loop().execute(task);
@@ -347,7 +351,7 @@ final class SimProcess {
         });
     }
 
-    /** Lets the loop run: mostly at once; or in a moment, so that more can come together. */
+    /** Runs the event loop, usually at once. Sometimes the loop runs after a short delay, so that work accumulates. */
     private void wake() {
         if (runPlanned || ended || running) {
             return;
@@ -372,7 +376,7 @@ final class SimProcess {
         running = true;
         while (loop.iterate()) {
             if (++iterations > MAX_ITERATIONS) {
-                simulation.oracle.violated("liveness", node.name + " spins");
+                simulation.oracle.violated("liveness", "the event loop of " + node.name + " spins");
                 break;
             }
         }
@@ -404,18 +408,18 @@ final class SimProcess {
             stepPlanned = true;
             after(20 * MICRO + random.nextLong(node.maxSyncNanos), this::write);
         }
-        // Another thread: what is read may be older than what is being written.
+        // The log reads on a separate thread, so a read may miss a write that is still in progress.
         if (!readPlanned && !ended && log.hasReads()) {
             readPlanned = true;
             after(10 * MICRO + random.nextLong(MILLI), this::read);
         }
     }
 
-    /** What the log's writer does. */
+    /** Runs one step of the log's writer thread. */
     private void write() {
         stepPlanned = false;
         withLog(log::stepWrites);
-        if (node.disk.lie == SimulatedDisk.Lie.LATE_SYNC) {
+        if (node.disk.misbehavior == SimulatedDisk.Misbehavior.LATE_SYNC) {
             simulation.time.after(random.nextLong(10 * MILLI), node.disk::catchUp);
         }
     }
@@ -426,12 +430,12 @@ final class SimProcess {
     }
 
     private void withLog(Runnable step) {
-        boolean sound = node.disk.faultMet == null;
+        boolean sound = node.disk.injectedError == null;
         step.run();
-        if (diesWithTheDisk()) {
+        if (stopIfDiskCrashed()) {
             return;
         }
-        String fault = node.disk.faultMet;
+        String fault = node.disk.injectedError;
         if (sound && fault != null) {
             expectFailure(fault);
         }

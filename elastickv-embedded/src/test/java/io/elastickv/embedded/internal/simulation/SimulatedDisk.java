@@ -16,27 +16,29 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk of one node. What was not synced may be lost in a power cut: contents sector by sector, lengths, names. An
- * operation can fail, or be the last one before a crash and then be done by half. Copies nothing but sectors about to
- * be overwritten: {@code FaultyFiles} is simpler, this one is for millions of operations. For one thread.
+ * The disk of one node. A power cut may lose any unsynced sector, file length or file name. An operation can fail, or
+ * be left half done by a crash.
+ *
+ * <p>{@code FaultyFiles} is simpler, but this class is fast enough for millions of operations, because it copies only
+ * the sectors that are about to be overwritten. This class is not thread-safe.
  */
 final class SimulatedDisk implements NodeFiles {
 
-    /** What a power cut does to what was not synced. */
+    /** The effect of a power cut on unsynced data. */
     enum Unsynced {
         LOST,
         KEPT,
         SOME
     }
 
-    /** The mistakes of a disk, or of what lies between the log and the disk, that a mutation can ask for. */
-    enum Lie {
+    /** A misbehavior of the disk, or of the layers between the log and the disk, that a mutation can enable. */
+    enum Misbehavior {
         NONE,
-        /** Syncs do nothing. */
+        /** Syncs have no effect. */
         NO_SYNC,
-        /** A sync is done a little after it has returned. */
+        /** A sync takes effect shortly after it has returned. */
         LATE_SYNC,
-        /** An operation that fails says that it has succeeded. */
+        /** A failed operation reports success. */
         ERRORS_SWALLOWED
     }
 
@@ -46,11 +48,11 @@ final class SimulatedDisk implements NodeFiles {
     private Set<Path> durableDirectories = new LinkedHashSet<>();
 
     private final SplittableRandom random;
-    Lie lie = Lie.NONE;
-    /** Files whose syncs have returned and are not done yet: {@link Lie#LATE_SYNC}. */
+    Misbehavior misbehavior = Misbehavior.NONE;
+    /** The files whose syncs have returned but not yet taken effect. See {@link Misbehavior#LATE_SYNC}. */
     private final Set<SimulatedFile> late = new LinkedHashSet<>();
 
-    /** Changing operations until one fails or the process crashes in it; below zero: never. */
+    /** The number of modifying operations before the next failure or crash. Negative if none is planned. */
     private int untilFault = -1;
 
     private boolean faultIsCrash;
@@ -59,9 +61,9 @@ final class SimulatedDisk implements NodeFiles {
     private boolean full;
     private boolean shortWrites;
 
-    /** An error was handed to whoever used the disk since {@link #forgetFault()}; null if none. */
+    /** The message of the last error injected since {@link #forgetFault()}, or null if there was none. */
     @Nullable
-    String faultMet;
+    String injectedError;
 
     long operations;
 
@@ -71,7 +73,7 @@ final class SimulatedDisk implements NodeFiles {
 
     // ---- for the simulation
 
-    /** A directory that is there for good. */
+    /** Creates a directory and its parents durably. */
     void makeDirectory(Path directory) {
         for (Path path = directory; path != null; path = path.getParent()) {
             directories.add(path);
@@ -79,7 +81,7 @@ final class SimulatedDisk implements NodeFiles {
         }
     }
 
-    /** After {@code operations} more changes, one fails. */
+    /** Makes an operation fail after {@code changes} more modifying operations. */
     void failIn(int changes) {
         untilFault = changes;
         faultIsCrash = false;
@@ -89,7 +91,10 @@ final class SimulatedDisk implements NodeFiles {
         readsUntilFault = reads;
     }
 
-    /** After {@code operations} more changes, one is done by half and nothing works any more. */
+    /**
+     * Crashes in the middle of an operation after about {@code changes} more modifying operations. Every later
+     * operation fails.
+     */
     void crashIn(int changes) {
         untilFault = changes;
         faultIsCrash = true;
@@ -107,18 +112,18 @@ final class SimulatedDisk implements NodeFiles {
         return crashed;
     }
 
-    /** What was to fail does not. */
+    /** Cancels the planned failures and crashes. */
     void disarm() {
         untilFault = -1;
         readsUntilFault = -1;
     }
 
     void forgetFault() {
-        faultMet = null;
+        injectedError = null;
         disarm();
     }
 
-    /** The process died, and with it the crash that was planned; what it wrote is in the page cache. */
+    /** Records that the process has died, and cancels a planned crash. Unsynced writes remain in the page cache. */
     void kill() {
         crashed = false;
         if (faultIsCrash) {
@@ -126,7 +131,7 @@ final class SimulatedDisk implements NodeFiles {
         }
     }
 
-    /** The power went and came back. */
+    /** Simulates a power cut and the following reboot. */
     void powerCut(Unsynced unsynced) {
         kill();
         late.clear();
@@ -143,7 +148,7 @@ final class SimulatedDisk implements NodeFiles {
             }
             for (Map.Entry<Path, SimulatedFile> entry : names.entrySet()) {
                 if (random.nextBoolean()) {
-                    // A new name takes the place of the old one in one step.
+                    // A rename is atomic, so the new name replaces the old name.
                     kept.values().removeIf(file -> file == entry.getValue());
                     kept.put(entry.getKey(), entry.getValue());
                 }
@@ -170,7 +175,7 @@ final class SimulatedDisk implements NodeFiles {
         return true;
     }
 
-    /** All is gone, as with a new disk. */
+    /** Erases the disk, and recreates the directories in {@code keep}. */
     void wipe(Path... keep) {
         names.clear();
         durableNames.clear();
@@ -186,10 +191,11 @@ final class SimulatedDisk implements NodeFiles {
     }
 
     /**
-     * Flips a bit of a file, durably; not within the last write to it, which nobody can tell from a torn one.
+     * Durably flips one bit of a random file. The bit is never in the file's last write, because recovery cannot
+     * distinguish that damage from a torn write.
      *
-     * @param below where the file is
-     * @return where; null if there is no such file
+     * @param below the directory that contains the file
+     * @return the location of the bit, or null if there is no suitable file
      */
     @Nullable
     String flip(Path below) {
@@ -325,7 +331,7 @@ final class SimulatedDisk implements NodeFiles {
     public void forceDirectory(Path directory) throws IOException {
         boolean swallowed = change();
         boolean last = crashDue();
-        if (lie != Lie.NO_SYNC && !swallowed && (!last || random.nextBoolean())) {
+        if (misbehavior != Misbehavior.NO_SYNC && !swallowed && (!last || random.nextBoolean())) {
             durableNames.keySet().removeIf(path -> directory.equals(path.getParent()));
             durableDirectories.removeIf(path -> directory.equals(path.getParent()));
             names.forEach((path, file) -> {
@@ -344,7 +350,7 @@ final class SimulatedDisk implements NodeFiles {
 
     // ---- faults
 
-    /** Counts a change; true if it is to be left out though its caller is told that it was done. */
+    /** Counts a modifying operation. Returns true if the operation must be skipped but reported as successful. */
     private boolean change() throws IOException {
         alive();
         operations++;
@@ -358,8 +364,8 @@ final class SimulatedDisk implements NodeFiles {
     }
 
     private boolean error(String message) throws IOException {
-        faultMet = message;
-        if (lie == Lie.ERRORS_SWALLOWED) {
+        injectedError = message;
+        if (misbehavior == Misbehavior.ERRORS_SWALLOWED) {
             return true;
         }
         throw new IOException(message);
@@ -382,7 +388,7 @@ final class SimulatedDisk implements NodeFiles {
         }
     }
 
-    /** Does the syncs that have returned already: {@link Lie#LATE_SYNC}. */
+    /** Completes the syncs that have already returned. See {@link Misbehavior#LATE_SYNC}. */
     void catchUp() {
         late.forEach(SimulatedFile::force);
         late.clear();
@@ -400,8 +406,8 @@ final class SimulatedDisk implements NodeFiles {
         public int read(ByteBuffer target, long position) throws IOException {
             alive();
             if (readsUntilFault >= 0 && readsUntilFault-- == 0) {
-                faultMet = "injected read error";
-                throw new IOException(faultMet);
+                injectedError = "injected read error";
+                throw new IOException(injectedError);
             }
             return file.read(target, position);
         }
@@ -435,16 +441,16 @@ final class SimulatedDisk implements NodeFiles {
             try {
                 swallowed = change();
             } catch (IOException e) {
-                // The kernel takes what it could not write for written (Rebello et al., ATC 2020): a later sync
-                // succeeds.
+                // After a failed sync, the kernel marks the unwritten pages as clean, so a later sync succeeds (Rebello
+                // et al., ATC 2020).
                 file.forgetDirty(random);
                 throw e;
             }
             if (crashDue()) {
                 file.halfForce(random);
-            } else if (lie == Lie.LATE_SYNC) {
+            } else if (misbehavior == Misbehavior.LATE_SYNC) {
                 late.add(file);
-            } else if (lie != Lie.NO_SYNC && !swallowed) {
+            } else if (misbehavior != Misbehavior.NO_SYNC && !swallowed) {
                 file.force();
             }
             crashIfDue();

@@ -9,7 +9,10 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** A file of a {@link SimulatedDisk}: its bytes, and what the sectors held that were written since the last sync. */
+/**
+ * A file on a {@link SimulatedDisk}. The file keeps its current bytes, and the previous contents of the sectors written
+ * since the last sync.
+ */
 final class SimulatedFile {
 
     private static final int SECTOR = 512;
@@ -21,16 +24,16 @@ final class SimulatedFile {
     private int durableSize;
     private int lastWriteStart;
 
-    /** Sectors that differ, or may, from what is on the platter. */
+    /** The sectors that may differ from their durable contents. */
     private final BitSet dirty = new BitSet();
 
     private final List<PreImage> preImages = new ArrayList<>();
 
-    /** What pre-images were kept in, to be used again. */
+    /** Sector buffers that are available for reuse. */
     private final ArrayDeque<byte[]> free = new ArrayDeque<>();
 
     /**
-     * Sectors that the operating system takes for clean, though they never got to the disk: a power cut takes them back
+     * The sectors that the kernel considers clean although they never reached the disk. A power cut reverts them,
      * unless they are written and synced again.
      */
     private final List<PreImage> forgotten = new ArrayList<>();
@@ -94,7 +97,7 @@ final class SimulatedFile {
         durableSize = size;
     }
 
-    /** A sync that failed: what it was to write counts as written from now on, some of it is. */
+    /** Simulates a failed sync. All dirty sectors become clean, but only some of them reach the disk. */
     void forgetDirty(SplittableRandom random) {
         for (PreImage image : preImages) {
             if (random.nextBoolean() && forgotten.stream().noneMatch(old -> old.sector == image.sector)) {
@@ -106,7 +109,7 @@ final class SimulatedFile {
         durableSize = size;
     }
 
-    /** A sync in which the power went. */
+    /** Simulates a sync that a crash interrupts. Only some dirty sectors reach the disk. */
     void halfForce(SplittableRandom random) {
         preImages.removeIf(image -> {
             boolean written = random.nextBoolean();
@@ -152,7 +155,7 @@ final class SimulatedFile {
         }
     }
 
-    /** How many bytes at the beginning a flip may hit. */
+    /** Returns the length of the prefix in which a bit may be flipped. */
     int flippable() {
         return Math.min(lastWriteStart, durableSize);
     }

@@ -29,7 +29,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One seed: a cluster and its clients, the faults, the recovery, and the checks. */
+/**
+ * Runs one seed. It creates the cluster and its clients, injects the faults, waits for recovery, and runs the checks.
+ */
 final class Simulation {
 
     private static final long RECOVERY_NANOS = 60 * SECOND;
@@ -49,19 +51,19 @@ final class Simulation {
     final List<String> nodeNames = new ArrayList<>();
     private final List<Client> clients = new ArrayList<>();
     private final Client lastClient;
-    private final Trouble trouble;
+    private final FaultInjector faultInjector;
     final Operator operator;
-    final Served served;
-    private final Wishes wishes;
-    private final Rest rest = new Rest(this);
+    final OwnershipChecker served;
+    private final AdminRequests adminRequests;
+    private final SettledState rest = new SettledState(this);
     private final ClusterLayout layout;
     private CatalogState catalog = CatalogState.EMPTY;
     private final List<List<String>> firstMembers = new ArrayList<>();
 
-    /** The nodes of members, by their ids. */
+    /** The node that hosts each member, by member ID. */
     private final Map<String, Node> homes = new HashMap<>();
 
-    boolean clientsGoOn = true;
+    boolean clientsActive = true;
     boolean healed;
     private long digest;
 
@@ -81,21 +83,25 @@ final class Simulation {
     long moved;
     long requests;
 
-    /** Why something failed that is said in a violation. */
+    /** The exception that caused the reported violation, if any. */
     @Nullable
     Throwable trace;
 
-    /** Shards that were split off. */
+    /** The shards that splits created. */
     final Set<Integer> splits = new HashSet<>();
 
-    /** Operations that have ended, by kind and outcome. */
+    /** The number of finished catalog operations, by kind and outcome. */
     final Map<String, Integer> ended = new TreeMap<>();
 
     Simulation(long seed) {
         this(new Scenario(seed), Mutation.NONE, null);
     }
 
-    /** @param faultsToDo the numbers of the faults that happen; null for all */
+    /**
+     * Creates a simulation.
+     *
+     * @param faultsToDo the numbers of the faults to inject, or null for all faults
+     */
     Simulation(Scenario scenario, Mutation mutation, @Nullable Set<Integer> faultsToDo) {
         this.scenario = scenario;
         this.mutation = mutation;
@@ -103,7 +109,7 @@ final class Simulation {
         random = new SplittableRandom(scenario.seed);
         network = new Network(time, random.split(), scenario.nodes + scenario.clients + 1, scenario.maxDelayNanos);
         oracle = new Oracle();
-        served = new Served(oracle);
+        served = new OwnershipChecker(oracle);
         for (int i = 0; i < scenario.nodes; i++) {
             nodeNames.add("n" + (i + 1));
         }
@@ -127,22 +133,22 @@ final class Simulation {
             }
         }
         lastClient = new Client(this, scenario.clients, random.split());
-        trouble = new Trouble(this);
-        wishes = new Wishes(this, new SplittableRandom(scenario.seed));
+        faultInjector = new FaultInjector(this);
+        adminRequests = new AdminRequests(this, new SplittableRandom(scenario.seed));
     }
 
     boolean happens(Fault fault) {
         return faultsToDo == null || faultsToDo.contains(fault.number());
     }
 
-    // ---- shards that split, merge and move
+    // ---- splits, merges and moves
 
-    /** As the cluster was formed. */
+    /** Returns the layout with which the cluster was formed. */
     ClusterLayout layout() {
         return layout;
     }
 
-    /** The newest revision of the catalog that any driver has seen. */
+    /** Returns the newest revision of the catalog that any driver has seen. */
     CatalogState catalog() {
         return catalog;
     }
@@ -162,17 +168,17 @@ final class Simulation {
         note(past.id());
     }
 
-    /** What the node says of who owns the slot; null where that never changes, or there is no process. */
+    /** Returns the node's ownership claim for the slot, or null if the shards are fixed or the process is down. */
     @Nullable
     Claim claim(int node, int slot) {
         SimProcess process = nodes.get(node).process();
         return process == null || process.elastic == null ? null : process.elastic.owners.claim(slot);
     }
 
-    /** What keeps a cluster whose shards split, merge and move from being at rest; null if nothing does. */
+    /** Returns the reason why an elastic cluster has not settled, or null if it has settled. */
     @Nullable
-    String hindrance() {
-        return rest.hindrance();
+    String unmetCondition() {
+        return rest.unmetCondition();
     }
 
     int anyGroup(SplittableRandom random) {
@@ -200,13 +206,13 @@ final class Simulation {
         return nodes.get(numberOf(name));
     }
 
-    /** The members of a group before the first entry of its log, as {@code member} knows them. */
-    Configuration membersAtFirst(int group, String member) {
+    /** Returns the group's initial configuration, or an empty configuration if {@code member} joined later. */
+    Configuration initialConfiguration(int group, String member) {
         List<String> members = firstMembers.get(group);
         return members.contains(member) ? Configuration.of(members) : Configuration.EMPTY;
     }
 
-    /** A digest of all that happened: equal for equal seeds. */
+    /** Returns a digest of all events so far. Equal seeds produce equal digests. */
     long digest() {
         return digest;
     }
@@ -215,7 +221,7 @@ final class Simulation {
         digest = Oracle.mix(digest, what ^ time.now());
     }
 
-    /** Now and then all clients have much to do at once, so that replication is pipelined. */
+    /** Returns whether the clients are in one of their common bursts, which cause pipelined replication. */
     boolean isBusy() {
         return (Oracle.mix(scenario.seed, time.now() / BUSY_NANOS) & 15) == 0;
     }
@@ -230,7 +236,7 @@ final class Simulation {
         Node to = homes.computeIfAbsent(peer, member -> node(MemberId.node(member)));
         Runnable delivery = () -> {
             Replica replica = to.replica(from.groupId);
-            if (replica != null && replica.member.equals(peer) && !from.process.tookItsMessagesAlong()) {
+            if (replica != null && replica.member.equals(peer) && !from.process.lostInFlightMessages()) {
                 RaftMessage received = RaftMessageCodec.decode(bytes.duplicate());
                 replica.process.onLoop(() -> replica.group.receive(from.member, received));
             }
@@ -257,43 +263,48 @@ final class Simulation {
         });
     }
 
-    // ---- the story
+    // ---- the run
 
-    /** @throws Violation if a promise is broken */
+    /**
+     * Runs the scenario and all checks.
+     *
+     * @throws Violation if a checked property does not hold
+     */
     void run() {
         nodes.forEach(Node::start);
         clients.forEach(client -> client.lanes.forEach(Lane::think));
-        evictNowAndThen();
+        evictPeriodically();
         if (scenario.elastic) {
-            wishes.begin();
+            adminRequests.begin();
         } else {
             operator.work();
         }
-        trouble.plan();
+        faultInjector.plan();
         runUntil(scenario.faultyNanos);
         healed = true;
-        trouble.heal();
-        wishes.end();
+        faultInjector.heal();
+        adminRequests.end();
         note(-1);
-        // A while of peace, in which the clients find the cluster working.
+        // The clients continue for a while on the healthy cluster.
         runFor(3 * scenario.electionNanos);
-        clientsGoOn = false;
+        clientsActive = false;
         long deadline = time.now() + (scenario.elastic ? 2 : 1) * RECOVERY_NANOS;
         long asked = time.now();
-        for (String unrest = unrest(); unrest != null; unrest = unrest()) {
+        for (String unsettled = unsettled(); unsettled != null; unsettled = unsettled()) {
             if (time.now() > deadline) {
                 throw new Violation(
                         "liveness",
-                        "not calm " + RECOVERY_NANOS / SECOND + " s after the last fault: " + unrest + "; " + nodes);
+                        "the cluster has not settled " + (scenario.elastic ? 2 : 1) * RECOVERY_NANOS / SECOND
+                                + " s after the last fault: " + unsettled + "; " + nodes);
             }
             if (scenario.elastic && time.now() - asked > SECOND) {
                 asked = time.now();
-                wishes.end();
+                adminRequests.end();
             }
             runFor(100 * MILLI);
         }
         runFor(scenario.maxTtlMillis * MILLI + SECOND);
-        lookAtEverything(deadline + 20 * SECOND);
+        readAllKeys(deadline + 20 * SECOND);
         checkLogs();
         Violation found = histories.check();
         if (found != null) {
@@ -312,18 +323,18 @@ final class Simulation {
                 throw found;
             }
             if (time.eventsRun() > MAX_EVENTS) {
-                throw new Violation("liveness", "no end of events: " + nodes);
+                throw new Violation("liveness", "the events never stop: " + nodes);
             }
         }
     }
 
-    /** Does what happens next, for somebody who waits for something; whether the story goes on. */
-    boolean goOn() {
+    /** Runs the next event on behalf of a blocked caller, and returns whether the simulation can continue. */
+    boolean runNextEvent() {
         time.runNext(time.now() + SECOND);
         return oracle.violation == null && time.eventsRun() <= MAX_EVENTS;
     }
 
-    private void evictNowAndThen() {
+    private void evictPeriodically() {
         time.after(SECOND / 2 + random.nextLong(2 * SECOND), () -> {
             for (Node node : nodes) {
                 node.withReplicas(replica -> {
@@ -333,17 +344,19 @@ final class Simulation {
                     }
                 });
             }
-            evictNowAndThen();
+            evictPeriodically();
         });
     }
 
-    /** Every call has ended, and every replica has applied everything. */
-    /** What is not at rest yet; null if all is. */
-    private @Nullable String unrest() {
+    /**
+     * Returns the reason why the cluster has not settled, or null if it has settled. In a settled cluster, every
+     * operation has ended and every replica has applied all entries.
+     */
+    private @Nullable String unsettled() {
         for (Client client : clients) {
             for (Lane lane : client.lanes) {
                 if (lane.isBusy()) {
-                    return "a client waits: " + lane;
+                    return "a client is still waiting: " + lane;
                 }
             }
         }
@@ -360,14 +373,16 @@ final class Simulation {
             }
         }
         if (!scenario.elastic) {
-            return operator.allIsWell() ? null : "the operator is not done";
+            return operator.allGroupsHealthy() ? null : "a group does not have its intended, up-to-date replicas";
         }
-        String hindrance = rest.hindrance();
-        return hindrance != null || wishes.areOver() ? hindrance : "not everything that was wished for is done";
+        String unmetCondition = rest.unmetCondition();
+        return unmetCondition != null || adminRequests.areOver()
+                ? unmetCondition
+                : "automatic placement is still switched on";
     }
 
-    /** Every node answers for every key, and all say the same. */
-    private void lookAtEverything(long deadline) {
+    /** Reads every key from every node that stores it, and checks that all expiring keys have expired. */
+    private void readAllKeys(long deadline) {
         long before = readsSeen;
         long asked = 0;
         for (Node node : nodes) {
@@ -392,8 +407,8 @@ final class Simulation {
                 runFor(20 * MICRO + 5 * MILLI);
             }
         }
-        if (lastClient.mortalSeen != null) {
-            throw new Violation("expiry", lastClient.mortalSeen + " still lives");
+        if (lastClient.expiringSeen != null) {
+            throw new Violation("expiry", lastClient.expiringSeen + " should have expired");
         }
     }
 
@@ -406,7 +421,7 @@ final class Simulation {
         throw new IllegalStateException("slot " + slot + " has no owner");
     }
 
-    /** Log matching, of all that is on the disks. */
+    /** Checks log matching for the logs on all undamaged disks. */
     private void checkLogs() {
         for (Node node : nodes) {
             SimProcess process = node.process();
@@ -432,7 +447,7 @@ final class Simulation {
         }
     }
 
-    /** The seconds that went by in the cluster. */
+    /** Returns the simulated time in seconds. */
     double simulatedSeconds() {
         return time.now() / (double) SECOND;
     }

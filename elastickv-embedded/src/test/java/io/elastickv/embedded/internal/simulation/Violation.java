@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.simulation;
 
-/** A promise is broken. The part of the message before the colon names the promise. */
+/** Signals that a checked property does not hold. The message starts with the name of the property and a colon. */
 final class Violation extends AssertionError {
 
     private static final long serialVersionUID = 1;
 
-    Violation(String promise, String what) {
-        super(promise + ": " + what);
+    Violation(String property, String what) {
+        super(property + ": " + what);
     }
 }

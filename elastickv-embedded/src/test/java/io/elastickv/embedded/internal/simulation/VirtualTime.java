@@ -4,7 +4,10 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What happens next: a heap of events by time, those of one instant in the order in which they were planned. */
+/**
+ * The virtual clock and its queue of future events. Events with the same time run in the order in which they were
+ * scheduled.
+ */
 final class VirtualTime {
 
     static final long MICRO = 1_000;
@@ -20,7 +23,7 @@ final class VirtualTime {
     private long nowNanos;
     private long eventsRun;
 
-    /** Nanoseconds since the simulation began. */
+    /** Returns the nanoseconds since the start of the simulation. */
     long now() {
         return nowNanos;
     }
@@ -44,7 +47,7 @@ final class VirtualTime {
         while (i > 0) {
             int parent = (i - 1) >>> 1;
             if (at[parent] <= nanos) {
-                break; // of two at one instant the parent was planned first
+                break; // For equal times, the parent was scheduled first.
             }
             move(parent, i);
             i = parent;
@@ -52,7 +55,10 @@ final class VirtualTime {
         set(i, nanos, mine, action);
     }
 
-    /** Runs the next event if it is due by {@code endNanos}; otherwise lets time pass until then. */
+    /**
+     * Runs the next event and returns true if that event is due by {@code endNanos}. Otherwise, advances the clock to
+     * {@code endNanos} and returns false.
+     */
     boolean runNext(long endNanos) {
         if (size == 0 || at[0] > endNanos) {
             nowNanos = Math.max(nowNanos, endNanos);

@@ -10,8 +10,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Many seeds of {@link Simulation}. {@code -Dsim.seed=N} runs one alone, with {@code -Dsim.faults=1,2} only these of
- * its faults, with {@code -Dsim.log=true} its log; {@code -Dsim.stack.seeds=N} runs more, {@code -Dsim.first=N} others.
+ * Runs many seeds of {@link Simulation}. These system properties control the run:
+ *
+ * <ul>
+ *   <li>{@code -Dsim.seed=N} replays one seed.
+ *   <li>{@code -Dsim.faults=1,2} injects only the listed faults of that seed.
+ *   <li>{@code -Dsim.log=true} enables the nodes' logging.
+ *   <li>{@code -Dsim.stack.seeds=N} sets the number of seeds.
+ *   <li>{@code -Dsim.first=N} sets the first seed.
+ * </ul>
  */
 @Tag("simulation")
 @Tag("slow")
@@ -21,7 +28,7 @@ class WholeStackSimulationTest {
     private static final long FIRST = Long.getLong("sim.first", 1);
 
     @Test
-    void theStackKeepsItsPromisesUnderFaults() throws InterruptedException {
+    void theStackIsSafeAndLiveUnderFaults() throws InterruptedException {
         Long only = Long.getLong("sim.seed");
         if (only != null) {
             replay(only);
@@ -30,19 +37,17 @@ class WholeStackSimulationTest {
         check("whole stack", Seeds.run(FIRST, Long.getLong("sim.stack.seeds", 1_000), 1, false));
     }
 
-    /**
-     * Other seeds each time it is given another {@code -Dsim.first}; by default those that the usual run leaves out.
-     */
+    /** Starts at the seed {@code -Dsim.first}. By default, the soak run uses different seeds than the regular run. */
     @Test
     @Tag("soak")
-    void theStackKeepsItsPromisesForLong() throws InterruptedException {
+    void theStackIsSafeAndLiveOverManySeeds() throws InterruptedException {
         int threads = Integer.getInteger("sim.threads", Runtime.getRuntime().availableProcessors());
         long first = Long.getLong("sim.first", 1_000_000);
         check("whole stack, soak", Seeds.run(first, Long.getLong("sim.stack.soak", 80_000), threads, false));
     }
 
     @Test
-    void theSameSeedTellsTheSameStory() {
+    void theSameSeedProducesTheSameRun() {
         long[] digests = new long[20];
         for (int seed = 0; seed < digests.length; seed++) {
             digests[seed] = digest(seed);
@@ -58,11 +63,11 @@ class WholeStackSimulationTest {
     }
 
     private static void replay(long seed) {
-        AssertionError failure = Seeds.run(new Scenario(seed), chosenFaults(), new Figures());
+        AssertionError failure = Seeds.run(new Scenario(seed), chosenFaults(), new RunStatistics());
         if (failure != null) {
             throw failure;
         }
-        System.out.println("seed " + seed + " keeps all promises: " + new Scenario(seed));
+        System.out.println("seed " + seed + " passes all checks: " + new Scenario(seed));
     }
 
     private static @Nullable Set<Integer> chosenFaults() {
@@ -75,9 +80,9 @@ class WholeStackSimulationTest {
                         .collect(Collectors.toSet());
     }
 
-    private static void check(String what, Figures figures) {
+    private static void check(String what, RunStatistics figures) {
         System.out.println(what + ": " + figures);
-        // The faults must leave something to check, and be felt.
+        // The run is only meaningful if the clients made progress and the faults caused elections.
         assertThat(figures.operations()).isGreaterThan(100 * figures.seeds());
         assertThat(figures.elections()).isGreaterThan(2 * figures.seeds());
         assertThat(figures.undecided()).isLessThan(2 + figures.seeds() / 100);

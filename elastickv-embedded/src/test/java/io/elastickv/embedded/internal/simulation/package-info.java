@@ -1,7 +1,7 @@
 /**
- * The whole stack on virtual time in one thread: real loops, replicas, logs, state machines and commands over simulated
- * disks, clocks and networks. {@code docs/simulation.md} says what is simulated, what is checked, and how to replay a
- * seed.
+ * Simulates the whole stack in one thread on virtual time. Real event loops, replicas, logs and state machines run on
+ * simulated disks, clocks and networks. {@code docs/simulation.md} describes the faults, the checks, and how to replay
+ * a seed.
  */
 @NullMarked
 package io.elastickv.embedded.internal.simulation;

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class BallotTest {
 
     private static final long REMEMBERS = 0;
-    /** Of terms up to this one. */
+    /** Marks a voter that may have lost entries of terms up to 7. */
     private static final long FORGOT = 7;
 
     private static final long LAST_TERM = 5;
@@ -18,20 +18,20 @@ class BallotTest {
         Ballot ballot = new Ballot(new Members("n1", Rules.RAFT, Configuration.of(names)));
         for (int i = 0; i < forgottenUpToTerm.length; i++) {
             ballot.grant(names.get(i), forgottenUpToTerm[i]);
-            ballot.grant(names.get(i), forgottenUpToTerm[i]); // twice is once
+            ballot.grant(names.get(i), forgottenUpToTerm[i]); // A duplicate vote counts once.
         }
         return ballot;
     }
 
     @Test
-    void aMajorityThatRemembersElects() {
+    void aMajorityWithIntactLogsElects() {
         assertThat(ballot(3, REMEMBERS).elects(LAST_TERM)).isFalse();
         assertThat(ballot(3, REMEMBERS, REMEMBERS).elects(LAST_TERM)).isTrue();
         assertThat(ballot(3, REMEMBERS, REMEMBERS).isComplete(LAST_TERM)).isTrue();
     }
 
     @Test
-    void oneThatHasForgottenDoesNotMakeAMajority() {
+    void aVoterThatMayHaveLostEntriesDoesNotCompleteAMajority() {
         assertThat(ballot(3, REMEMBERS, FORGOT).elects(LAST_TERM)).isFalse();
         assertThat(ballot(3, REMEMBERS, FORGOT, REMEMBERS).elects(LAST_TERM)).isTrue();
         assertThat(ballot(5, FORGOT, FORGOT, REMEMBERS, REMEMBERS).elects(LAST_TERM))
@@ -39,15 +39,15 @@ class BallotTest {
     }
 
     @Test
-    void aLossIsAcceptedWhenNoMajorityCanRemember() {
+    void aLossIsAcceptedWhenNoMajorityHasIntactLogs() {
         assertThat(ballot(3, FORGOT, FORGOT).elects(LAST_TERM)).isTrue();
-        assertThat(ballot(3, FORGOT, FORGOT).isComplete(LAST_TERM)).isFalse(); // the third may have more
+        assertThat(ballot(3, FORGOT, FORGOT).isComplete(LAST_TERM)).isFalse(); // The third voter may have more entries.
         assertThat(ballot(3, FORGOT, FORGOT, REMEMBERS).isComplete(LAST_TERM)).isTrue();
         assertThat(ballot(5, FORGOT, FORGOT, FORGOT).elects(LAST_TERM)).isTrue();
     }
 
     @Test
-    void oneOfTwoIsEnoughToLoseAMajority() {
+    void aLossOnHalfOfTheVotersLeavesNoIntactMajority() {
         assertThat(ballot(2, REMEMBERS, FORGOT).elects(LAST_TERM)).isTrue();
         assertThat(ballot(4, REMEMBERS, REMEMBERS, FORGOT).elects(LAST_TERM)).isFalse();
         assertThat(ballot(4, REMEMBERS, REMEMBERS, FORGOT, FORGOT).elects(LAST_TERM))
@@ -55,15 +55,15 @@ class BallotTest {
     }
 
     @Test
-    void whatWasForgottenOfTermsBeforeTheCandidatesLastEntryDoesNotMatter() {
+    void lossesInTermsBeforeTheCandidatesLastEntryDoNotMatter() {
         assertThat(ballot(3, REMEMBERS, FORGOT).elects(FORGOT)).isFalse();
         assertThat(ballot(3, REMEMBERS, FORGOT).elects(FORGOT + 1)).isTrue();
     }
 
     @Test
-    void lossesOfDifferentTermsAreCountedEachForItself() {
+    void lossesOfDifferentTermsAreCountedSeparately() {
         long more = FORGOT + 2;
-        // Entries of terms 8 and 9 are forgotten by one voter only; the third one may have acknowledged them.
+        // Only one voter may have lost entries of terms 8 and 9. The third voter may have acknowledged those entries.
         assertThat(ballot(3, FORGOT, more).elects(LAST_TERM)).isFalse();
         assertThat(ballot(3, FORGOT, more, REMEMBERS).elects(LAST_TERM)).isTrue();
     }

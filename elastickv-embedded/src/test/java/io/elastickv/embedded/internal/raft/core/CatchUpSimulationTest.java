@@ -33,7 +33,7 @@ class CatchUpSimulationTest {
         }
         if (SEEDS > 1) {
             assertThat(restarts).as("followers that had to catch up").isGreaterThan((int) SEEDS / 4);
-            assertThat(refusals).as("messages that met a full queue").isPositive();
+            assertThat(refusals).as("messages that a full bulk queue refused").isPositive();
         }
     }
 

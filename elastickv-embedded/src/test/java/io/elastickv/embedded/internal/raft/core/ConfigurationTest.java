@@ -14,19 +14,19 @@ class ConfigurationTest {
     private static final Configuration SOME = new Configuration(7, List.of("a", "bé"), List.of("c@1"));
 
     @Test
-    void theBytesAreThoseOfFormatOne() {
+    void theEncodingMatchesFormatOne() {
         assertThat(HexFormat.of().formatHex(SOME.encode()))
                 .isEqualTo("01" + "0000000000000007" + "0002000161000362c3a9" + "00010003634031");
     }
 
     @Test
-    void bytesComeBackAsTheyWere() {
+    void encodingRoundTrips() {
         assertThat(Configuration.decode(SOME.encode())).isEqualTo(SOME);
         assertThat(Configuration.decode(Configuration.EMPTY.encode())).isEqualTo(Configuration.EMPTY);
     }
 
     @Test
-    void everyPrefixAndEveryChangedByteIsRefusedOrReadsAsAnother() {
+    void damagedBytesAreRejectedOrDecodeToAnotherConfiguration() {
         byte[] bytes = SOME.encode();
         for (int length = 0; length < bytes.length; length++) {
             byte[] prefix = Arrays.copyOf(bytes, length);
@@ -44,14 +44,14 @@ class ConfigurationTest {
     }
 
     @Test
-    void nobodyIsNamedTwice() {
+    void duplicateMembersAreRejected() {
         assertThatThrownBy(() -> new Configuration(List.of("a"), List.of("a")))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("twice");
     }
 
     @Test
-    void membersComeRiseAndGo() {
+    void membersCanBeAddedPromotedAndRemoved() {
         Configuration one = Configuration.of(List.of("a"));
         Configuration grown = one.withLearner("b");
         assertThat(grown.isLearner("b")).isTrue();

@@ -35,14 +35,14 @@ class CorePlantedBugsTest {
 
     enum Broken {
         /** The leader commits entries of earlier terms by counting replicas (Ongaro, figure 3.7). */
-        OLD_TERMS_COMMITTED_BY_COUNTING(new SimMutation(SimCluster.Profile.LEADERS_DIE_YOUNG, new Rules() {
+        OLD_TERMS_COMMITTED_BY_COUNTING(new SimMutation(SimCluster.Profile.SHORT_LIVED_LEADERS, new Rules() {
             @Override
             boolean commitsByCounting(long entryTerm, long currentTerm) {
                 return true;
             }
         })),
         /** The leader serves a read without a ReadIndex round that reaches a majority. */
-        READS_WITHOUT_A_ROUND(new SimMutation(SimCluster.Profile.ECHOES, new Rules() {
+        READS_WITHOUT_A_ROUND(new SimMutation(SimCluster.Profile.LATE_DUPLICATES, new Rules() {
             @Override
             int readQuorum(int quorum) {
                 return 1;
@@ -58,7 +58,7 @@ class CorePlantedBugsTest {
             }
         })),
         /** Acknowledgements that were sent before a ReadIndex round confirm that round. */
-        ROUNDS_CONFIRMED_BY_EARLIER_ACKS(new SimMutation(SimCluster.Profile.ECHOES, new Rules() {
+        ROUNDS_CONFIRMED_BY_EARLIER_ACKS(new SimMutation(SimCluster.Profile.LATE_DUPLICATES, new Rules() {
             @Override
             long answeredRound(long roundInAnswer, long currentRound) {
                 return currentRound;
@@ -253,7 +253,7 @@ class CorePlantedBugsTest {
         /** The host checks the leader lease against the clock reading of its previous tick. */
         LEASES_JUDGED_BY_AN_OLD_CLOCK(new Leasing(Rules.RAFT) {
             @Override
-            boolean readsClockAnew() {
+            boolean rereadsClock() {
                 return false;
             }
         }),
@@ -268,7 +268,7 @@ class CorePlantedBugsTest {
         private static class Leasing extends SimMutation {
 
             Leasing(Rules rules) {
-                super(SimCluster.Profile.ECHOES, rules);
+                super(SimCluster.Profile.LATE_DUPLICATES, rules);
             }
 
             @Override

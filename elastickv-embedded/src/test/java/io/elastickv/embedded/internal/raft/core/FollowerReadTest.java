@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** When a follower's request for a read point takes the place of a round. */
+/**
+ * Tests when a follower's ReadIndex request confirms the leadership by itself, so that no ReadIndex round is needed.
+ */
 class FollowerReadTest {
 
     private static ScriptedCluster ledByN1(int voters) {
@@ -22,7 +24,7 @@ class FollowerReadTest {
     }
 
     @Test
-    void oneOfThreeVotersNeedsOneRoundTripAndNobodyElse() {
+    void aFollowerInAGroupOfThreeNeedsOnlyOneRoundTrip() {
         ScriptedCluster cluster = ledByN1(3);
         roundTrip(cluster, "n2");
         assertThat(cluster.readsReady).extracting(Effects.ReadReady::index).containsExactly(2L);
@@ -30,7 +32,7 @@ class FollowerReadTest {
     }
 
     @Test
-    void oneOfFourVotersWaitsForARound() {
+    void aFollowerInAGroupOfFourWaitsForAReadIndexRound() {
         ScriptedCluster cluster = ledByN1(4);
         roundTrip(cluster, "n2");
         assertThat(cluster.readsReady).isEmpty();
@@ -39,7 +41,7 @@ class FollowerReadTest {
     }
 
     @Test
-    void aLearnerWaitsForARound() {
+    void aLearnerWaitsForAReadIndexRound() {
         ScriptedCluster cluster = ledByN1(3);
         cluster.addLearner("n1", "n4");
         roundTrip(cluster, "n4");

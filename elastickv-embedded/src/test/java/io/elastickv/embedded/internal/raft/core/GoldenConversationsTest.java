@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Whole conversations, word for word: what changes here changes on the wire. */
+/** Pins the exact message sequences of common scenarios. A change to these transcripts is a change to the protocol. */
 class GoldenConversationsTest {
 
     private static LogEntry entry(long index, long term) {
         return new LogEntry(index, term, EntryKind.COMMAND, new byte[] {(byte) index, (byte) term});
     }
 
-    /** Ongaro, 3.4 with 9.6: pre-vote, vote, and the no-op that opens the term. */
+    /** An election consists of the pre-vote, the vote, and the no-op that opens the term (Ongaro, 3.4 and 9.6). */
     @Test
     void electionWithPreVote() {
         ScriptedCluster cluster = new ScriptedCluster(3);
@@ -40,7 +40,9 @@ class GoldenConversationsTest {
                 """);
     }
 
-    /** Ongaro, 3.5 and figure 3.6: a follower with a tail of terms that never were committed. */
+    /**
+     * The leader repairs a follower whose log ends with uncommitted entries of old terms (Ongaro, 3.5 and figure 3.6).
+     */
     @Test
     void logRepairJumpsOverWholeTerms() {
         ScriptedCluster cluster = new ScriptedCluster(3);
@@ -89,15 +91,18 @@ class GoldenConversationsTest {
         assertThat(cluster.durableLog("n3")).isEqualTo(cluster.durableLog("n1"));
     }
 
-    /** Ongaro, figure 3.7: an entry of an old term on a majority is not committed before one of the own term is. */
+    /**
+     * An entry of an old term is committed only with an entry of the leader's term, even if a majority stores the old
+     * entry (Ongaro, figure 3.7).
+     */
     @Test
     void figureEight() {
         ScriptedCluster cluster = new ScriptedCluster(5, 1, null);
-        cluster.elect("n1"); // index 1, term 1, everywhere
+        cluster.elect("n1"); // All nodes store index 1 of term 1.
         cluster.isolate("n3");
         cluster.isolate("n4");
         cluster.isolate("n5");
-        cluster.propose("n1", "x"); // index 2 of term 1 on n1 and n2 only
+        cluster.propose("n1", "x"); // Only n1 and n2 store index 2 of term 1.
         cluster.settle();
         cluster.crash("n1");
         cluster.isolate("n2");
@@ -106,7 +111,7 @@ class GoldenConversationsTest {
         cluster.heal("n5");
         cluster.pass(1_000);
         cluster.mail.clear();
-        cluster.campaign("n5"); // wins term 2 and writes its own index 2, on itself only
+        cluster.campaign("n5"); // n5 wins term 2, but only n5 stores its index 2.
         cluster.deliver("n5", "n3");
         cluster.deliver("n5", "n4");
         cluster.deliver("n3", "n5");
@@ -121,12 +126,12 @@ class GoldenConversationsTest {
         cluster.pass(1_000);
         cluster.mail.clear();
         cluster.isolate("n4");
-        cluster.campaign("n1"); // learns of term 2
+        cluster.campaign("n1"); // n1 learns of term 2.
         cluster.settle();
         cluster.transcript();
-        cluster.campaign("n1"); // wins term 3 with n2 and n3
+        cluster.campaign("n1"); // n1 wins term 3 with the votes of n2 and n3.
         cluster.settle();
-        // Only now that the no-op of term 3 is on a majority, index 2 of term 1 is committed with it.
+        // Index 2 of term 1 is committed only when a majority stores the no-op of term 3.
         assertThat(cluster.transcript()).isEqualTo("""
                 n1 is PRE_CANDIDATE of term 2
                 n1->n2 PreVote?(3) last 2:1
@@ -154,7 +159,7 @@ class GoldenConversationsTest {
                 """);
     }
 
-    /** Ongaro, 3.10. */
+    /** The leader brings the target up to date and then tells it to campaign (Ongaro, 3.10). */
     @Test
     void leadershipTransfer() {
         ScriptedCluster cluster = new ScriptedCluster(3);
@@ -189,7 +194,7 @@ class GoldenConversationsTest {
         assertThat(cluster.propose("n3", "b")).isEqualTo(new Proposal.Accepted(4, 2));
     }
 
-    /** Ongaro, 6.4: a follower's reads and the leader's share one round. */
+    /** A follower's reads share one request, and the leader's reads use ReadIndex rounds (Ongaro, 6.4). */
     @Test
     void readRound() {
         ScriptedCluster cluster = new ScriptedCluster(3);
@@ -200,7 +205,7 @@ class GoldenConversationsTest {
         cluster.drain("n2");
         cluster.deliver("n2", "n1");
         cluster.read("n1", 11);
-        cluster.read("n1", 12); // a round is under way: waits for the next
+        cluster.read("n1", 12); // Waits for the next ReadIndex round, because a round is in flight.
         cluster.settle();
         assertThat(cluster.transcript()).isEqualTo("""
                 n2->n1 Read?(1)
@@ -220,7 +225,7 @@ class GoldenConversationsTest {
                 """);
     }
 
-    /** Ongaro, 6.2: an isolated leader answers nothing and steps down; the others do without it. */
+    /** An isolated leader answers no request and steps down, and the other nodes elect a new leader (Ongaro, 6.2). */
     @Test
     void isolatedLeader() {
         ScriptedCluster cluster = new ScriptedCluster(3);
@@ -269,7 +274,7 @@ class GoldenConversationsTest {
         assertThat(cluster.durableLog("n1")).isEqualTo(cluster.durableLog("n2"));
     }
 
-    /** Ongaro, 4.2.1: a new member first gets the log, then the vote. */
+    /** A new member receives the log as a learner before it becomes a voter (Ongaro, 4.2.1). */
     @Test
     void aMemberIsAddedAndPromoted() {
         ScriptedCluster cluster = new ScriptedCluster(2);
@@ -300,7 +305,7 @@ class GoldenConversationsTest {
                 """);
     }
 
-    /** Ongaro, 4.2.2: the leader goes. */
+    /** A leader that removes itself transfers its leadership after the change is committed (Ongaro, 4.2.2). */
     @Test
     void aLeaderRemovesItself() {
         ScriptedCluster cluster = new ScriptedCluster(3);
@@ -335,7 +340,7 @@ class GoldenConversationsTest {
                 """);
     }
 
-    /** Ongaro, chapter 5; the follower fetches. */
+    /** The follower pulls the snapshot, whereas the leader pushes it in Ongaro's chapter 5. */
     @Test
     void aFollowerFetchesASnapshot() {
         ScriptedCluster cluster = new ScriptedCluster(3);
@@ -370,9 +375,9 @@ class GoldenConversationsTest {
                 """);
     }
 
-    /** A follower has lost the end of its log, which its leader takes for granted. */
+    /** A follower has lost the end of its log, although the leader has recorded those entries as acknowledged. */
     @Test
-    void aFollowerRecoversItsMemory() {
+    void aFollowerRecoversTheLostEndOfItsLog() {
         ScriptedCluster cluster = new ScriptedCluster(3);
         cluster.elect("n1");
         cluster.propose("n1", "a", "b", "c");

@@ -6,8 +6,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Clusters whose machines all lose power at once although their logs are not synced, and which go on with what is left:
- * what is acknowledged from then on holds as ever. Replayed as in {@link SimulationTest}.
+ * Simulates clusters in which all machines lose power at once with unsynced logs, and then continue with the remaining
+ * data. Writes that are acknowledged afterwards must have the usual guarantees. The system properties of
+ * {@link SimulationTest} also apply here.
  */
 @Tag("simulation")
 @Tag("slow")
@@ -17,7 +18,7 @@ class PowerCutSimulationTest {
     private static final long FIRST = Long.getLong("sim.first", 1);
 
     @Test
-    void whatIsAcknowledgedAfterAnAcceptedLossHolds() {
+    void writesAcknowledgedAfterAnAcceptedLossAreSafe() {
         Long only = Long.getLong("sim.seed");
         long from = only != null ? only : FIRST;
         long to = only != null ? only : FIRST + SEEDS - 1;
@@ -39,7 +40,7 @@ class PowerCutSimulationTest {
                     cluster.nodes.stream().mapToInt(node -> node.startedOver).sum();
         }
         System.out.printf(
-                "%d seeds: %d writes acknowledged, %d power cuts, %d other memories lost, %d replicas started over%n",
+                "%d seeds: %d writes acknowledged, %d power cuts, %d log ends lost on single nodes, %d replicas started over%n",
                 to - from + 1, acknowledged, powerCuts, memories, startedOver);
         if (only == null) {
             assertThat(powerCuts).isGreaterThan(SEEDS);

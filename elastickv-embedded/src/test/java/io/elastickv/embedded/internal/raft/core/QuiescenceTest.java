@@ -6,7 +6,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Three voters with an election timeout of 1 s, of which n1 leads. */
+/** Tests a quiescent group of three voters. The leader is n1, and the election timeout is 1 s. */
 class QuiescenceTest {
 
     private static final List<String> ALL = List.of("n1", "n2", "n3");
@@ -17,12 +17,12 @@ class QuiescenceTest {
     void anIdleGroup() {
         cluster.core("n1").allowQuiescence();
         cluster.elect("n1");
-        live(1_500);
+        runFor(1_500);
         assertThat(ALL).allMatch(this::isQuiescent);
         cluster.transcript();
     }
 
-    private void live(long millis) {
+    private void runFor(long millis) {
         for (long i = 0; i < millis; i += 10) {
             cluster.pass(10);
             cluster.settle();
@@ -40,55 +40,55 @@ class QuiescenceTest {
 
     @Test
     void eachFollowerGetsOneMessageInFiveSecondsAndSendsNone() {
-        live(60_000);
+        runFor(60_000);
         assertThat(cluster.transcript().lines()).hasSize(2 * 12).allMatch(line -> line.contains("Quiesce"));
     }
 
     @Test
-    void aWriteAndAReadWaitForNothingAndDeposeNobody() {
-        live(20_000);
+    void writesAndReadsNeedNoDelayAndNoElection() {
+        runFor(20_000);
         cluster.propose("n1", "a");
         cluster.pass(10);
         cluster.settle();
         assertThat(cluster.core("n1").commitIndex()).isEqualTo(2);
 
-        live(20_000);
+        runFor(20_000);
         cluster.read("n2", 1);
         cluster.settle();
         assertThat(cluster.readsReady).extracting(Effects.ReadReady::index).containsExactly(2L);
-        live(3_000);
+        runFor(3_000);
         assertThat(cluster.transcript()).doesNotContain("Vote");
         assertThat(ALL).allMatch(this::isQuiescent);
     }
 
     @Test
-    void aLeaderWhoseNodeIsGoneIsReplacedAsSoonAsEver() {
+    void anUnreachableLeaderIsReplacedWithoutExtraDelay() {
         cluster.crash("n1");
         cluster.core("n2").peerReachable("n1", false);
         cluster.core("n3").peerReachable("n1", false);
-        live(110);
+        runFor(110);
         assertSuccessor();
     }
 
     @Test
-    void aLeaderThatEndsUnnoticedIsReplacedWhenSomebodyWaits() {
+    void anUndetectedLeaderCrashCausesAnElectionWhenAFollowerWakes() {
         cluster.crash("n1");
         cluster.core("n2").wake();
-        live(2_000);
+        runFor(2_000);
         assertSuccessor();
     }
 
     @Test
-    void aLeaderThatEndsUnnoticedIsReplacedAlsoWhenNobodyWaits() {
+    void anUndetectedLeaderCrashEventuallyCausesAnElection() {
         cluster.crash("n1");
-        live((Quiescence.PATIENCE_TIMEOUTS + 2) * 1_000);
+        runFor((Quiescence.PATIENCE_TIMEOUTS + 2) * 1_000);
         assertSuccessor();
     }
 
     @Test
     void aFollowerThatIsWokenGetsHeartbeats() {
         cluster.core("n2").wake();
-        live(3_000);
+        runFor(3_000);
         assertThat(cluster.transcript()).contains("n1->n2 Append").doesNotContain("Vote");
     }
 
@@ -96,7 +96,7 @@ class QuiescenceTest {
     void aRestartedFollowerFindsItsLeader() {
         cluster.crash("n2");
         cluster.start("n2");
-        live(4_000);
+        runFor(4_000);
         assertThat(cluster.core("n2").leader()).isEqualTo("n1");
         assertThat(cluster.core("n2").term()).isEqualTo(1);
     }
@@ -104,26 +104,26 @@ class QuiescenceTest {
     @Test
     void aLeaderThatWasReplacedUnnoticedServesNothingAndStepsDown() {
         cluster.isolate("n1");
-        live(10_000);
+        runFor(10_000);
         assertSuccessor();
         cluster.read("n1", 1);
-        live(1_100);
+        runFor(1_100);
         assertThat(cluster.readsReady).isEmpty();
         assertThat(cluster.core("n1").role()).isEqualTo(Role.FOLLOWER);
     }
 
     @Test
-    void heartbeatsGoOnWhileAMemberIsSilent() {
+    void heartbeatsContinueWhileAMemberIsSilent() {
         cluster.isolate("n3");
         cluster.core("n1").wake();
-        live(5_000);
+        runFor(5_000);
         assertThat(isQuiescent("n1")).isFalse();
     }
 
     @Test
-    void aLeaderThatWasNotAllowedToSendsHeartbeatsForEver() {
+    void aLeaderWithQuiescenceDisabledKeepsSendingHeartbeats() {
         cluster.core("n1").transferLeadership("n2");
-        live(10_000);
+        runFor(10_000);
         assertSuccessor();
         assertThat(cluster.transcript()).doesNotContain("Quiesce");
     }

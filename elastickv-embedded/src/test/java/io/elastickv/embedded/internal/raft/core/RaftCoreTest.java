@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Elections, replication, reads and transfers as a host sees them. */
+/**
+ * Tests elections, replication, reads and leadership transfers through the interface that the core offers to its host.
+ */
 class RaftCoreTest {
 
     private final List<RaftCore> cores = new ArrayList<>();
@@ -106,7 +108,7 @@ class RaftCoreTest {
     }
 
     @Test
-    void aVoterWithALiveLeaderHelpsNobodyToDeposeIt() {
+    void aVoterWithALiveLeaderIgnoresVoteRequests() {
         ScriptedCluster c = new ScriptedCluster(3);
         c.elect("n1");
         c.campaign("n3");
@@ -119,7 +121,7 @@ class RaftCoreTest {
         assertThat(c.core("n1").role()).isEqualTo(Role.LEADER);
         c.pass(100);
         c.settle();
-        assertThat(c.core("n3").leader()).isEqualTo("n1"); // back at the next heartbeat, in the same term
+        assertThat(c.core("n3").leader()).isEqualTo("n1"); // The next heartbeat restores the leader.
     }
 
     @Test
@@ -141,7 +143,7 @@ class RaftCoreTest {
         ScriptedCluster c = new ScriptedCluster(3);
         c.elect("n1");
         c.core("n2").peerReachable("n1", false);
-        c.pass(100); // the heartbeat is sent, and n2 may have asked for an election
+        c.pass(100); // The leader sends a heartbeat, and n2 may have started a pre-vote.
         c.settle();
         assertThat(c.core("n2").leader()).isEqualTo("n1");
         for (int i = 0; i < 30; i++) {
@@ -197,7 +199,7 @@ class RaftCoreTest {
     }
 
     @Test
-    void largeProposalsHoldUpNoSmallOnes() {
+    void largeProposalsDoNotBlockSmallProposals() {
         RaftConfig config = new RaftConfig("n1", 1_000, 100, 10, 100_000, 3, 100_000, 50, 100_000, 100_000, null);
         ScriptedCluster c = new ScriptedCluster(3, 10, config);
         c.elect("n1");
@@ -207,7 +209,7 @@ class RaftCoreTest {
     }
 
     @Test
-    void tooMuchUncommittedIsRefusedWithoutAppending() {
+    void proposalsBeyondTheUncommittedLimitAreRejectedWithoutAppending() {
         RaftConfig small = new RaftConfig("n1", 1_000, 100, 10, 100_000, 3, 100_000, 5, 1_000, 5_000, null);
         ScriptedCluster c = new ScriptedCluster(3, 10, small);
         c.elect("n1");
@@ -222,11 +224,12 @@ class RaftCoreTest {
         assertThat(c.propose("n1", "x".repeat(800))).isInstanceOf(Proposal.Accepted.class);
         assertThat(c.propose("n1", "x".repeat(200))).isEqualTo(new Proposal.Overloaded());
         c.settle();
-        assertThat(c.propose("n1", "x".repeat(5_000))).isInstanceOf(Proposal.Accepted.class); // alone it may be large
+        // A lone proposal may be larger.
+        assertThat(c.propose("n1", "x".repeat(5_000))).isInstanceOf(Proposal.Accepted.class);
     }
 
     @Test
-    void aLeaderWhoseDiskIsSlowerThanTheOthersRefusesWhatItCannotHold() {
+    void aLeaderWithASlowDiskLimitsItsUnwrittenEntries() {
         RaftConfig small = new RaftConfig("n1", 1_000, 100, 10, 100_000, 3, 100_000, 100, 1_000, 5_000, null);
         ScriptedCluster c = new ScriptedCluster(3, 10, small);
         c.elect("n1");
@@ -238,7 +241,7 @@ class RaftCoreTest {
         }
         assertThat(accepted).isBetween(10, 15);
         assertThat(c.core("n1").commitIndex())
-                .as("the others are two of three")
+                .as("the two followers form a majority")
                 .isEqualTo(c.core("n1").lastIndex());
         assertThat(c.propose("n1", "x".repeat(400))).isEqualTo(new Proposal.Overloaded());
         c.releaseWrites("n1");
@@ -246,28 +249,28 @@ class RaftCoreTest {
         assertThat(c.propose("n1", "x".repeat(400))).isInstanceOf(Proposal.Accepted.class);
     }
 
-    /** As with an election timeout that is not much longer than the host's ticks are apart. */
+    /** A host is always late if its tick interval is almost as long as the election timeout. */
     @Test
-    void whoIsAlwaysLateNoticesSilenceAllTheSame() {
+    void aNodeWhoseTicksAreAlwaysLateStillDetectsSilence() {
         ScriptedCluster c = new ScriptedCluster(3);
         c.elect("n1");
         c.isolate("n1");
         for (int i = 0; i < 50; i++) {
             for (String name : List.of("n1", "n2", "n3")) {
-                // Later than any deadline by more than a heartbeat.
+                // Each tick comes more than a heartbeat interval after the deadline.
                 c.nowNanos = Math.max(c.nowNanos, c.core(name).nextDeadlineNanos() + 110 * ScriptedCluster.MILLI);
             }
             c.pass(10);
             c.settle();
         }
-        assertThat(c.core("n1").role()).as("cut off").isNotEqualTo(Role.LEADER);
-        // In step as they are here they may disturb each other for ever.
+        assertThat(c.core("n1").role()).as("the role of the isolated leader").isNotEqualTo(Role.LEADER);
+        // The followers tick in lockstep here, so they may split the vote forever.
         assertThat(List.of(c.core("n2").role(), c.core("n3").role()))
                 .isNotEqualTo(List.of(Role.FOLLOWER, Role.FOLLOWER));
     }
 
     @Test
-    void aTransferThatDoesNotSucceedIsGivenUp() {
+    void anUnsuccessfulTransferIsAbandoned() {
         ScriptedCluster c = new ScriptedCluster(3);
         c.elect("n1");
         c.crash("n3");
@@ -294,7 +297,9 @@ class RaftCoreTest {
         assertThat(c.transcript().lines().count()).isEqualTo(50 * 4);
     }
 
-    /** Whenever each was busy last: so the heartbeats of a node's groups travel together. */
+    /**
+     * Heartbeats are aligned regardless of a group's last activity, so a node can batch the heartbeats of its groups.
+     */
     @Test
     void idleGroupsSendTheirHeartbeatsAtTheSameTime() {
         for (int phase = 0; phase < 100; phase += 10) {
@@ -343,7 +348,7 @@ class RaftCoreTest {
     }
 
     @Test
-    void aFollowersReadIsAskedAgainWhenAMessageIsLost() {
+    void aFollowerRepeatsALostReadIndexRequest() {
         ScriptedCluster c = new ScriptedCluster(3);
         c.elect("n1");
         c.read("n2", 1);
@@ -354,7 +359,7 @@ class RaftCoreTest {
     }
 
     @Test
-    void aLeaderThatStoodStillListensBeforeItStepsDown() {
+    void aPausedLeaderWaitsForResponsesBeforeItStepsDown() {
         ScriptedCluster c = new ScriptedCluster(3);
         c.elect("n1");
         RaftCore leader = c.core("n1");
@@ -363,11 +368,11 @@ class RaftCoreTest {
         for (int i = 0; i < 110; i++) {
             leader.tick(c.nowNanos + (5_000 + i * 10) * ScriptedCluster.MILLI, 5_000);
         }
-        assertThat(leader.role()).isEqualTo(Role.FOLLOWER); // nobody answered in the time it was given
+        assertThat(leader.role()).isEqualTo(Role.FOLLOWER); // No follower answered within the grace period.
     }
 
     @Test
-    void theSameSeedTellsTheSameStory() {
+    void theSameSeedProducesTheSameRun() {
         for (int seed = 1; seed <= 20; seed++) {
             SimCluster one = new SimCluster(seed, SimMutation.NONE);
             SimCluster two = new SimCluster(seed, SimMutation.NONE);
@@ -405,7 +410,7 @@ class RaftCoreTest {
         three.settle();
         leader.applied(999);
         assertThat(leader.committedEntries(2, 1, 100))
-                .as("n3 may need it again")
+                .as("an entry that n3 has not acknowledged stays cached")
                 .hasSize(1);
 
         three.releaseWrites("n3");

@@ -7,7 +7,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Reads under a lease (Ongaro, 6.4.1), and what followers promise for it: 500 ms, of which the leader uses 450. */
+/**
+ * Tests reads under a leader lease (Ongaro, 6.4.1). Followers promise not to vote for 500 ms, and the leader uses 450
+ * ms of that time.
+ */
 class RaftLeaseTest {
 
     private static final long LEASE_MILLIS = 500;
@@ -20,12 +23,12 @@ class RaftLeaseTest {
     @BeforeEach
     void aLeaderWithALease() {
         cluster.elect("n1");
-        live(200);
+        runFor(200);
         cluster.transcript();
     }
 
-    /** Time passes, and the network works. */
-    private void live(long millis) {
+    /** Advances the time and delivers all messages. */
+    private void runFor(long millis) {
         for (long i = 0; i < millis; i += 10) {
             cluster.pass(10);
             cluster.settle();
@@ -38,7 +41,7 @@ class RaftLeaseTest {
         assertThat(cluster.mail).isEmpty();
     }
 
-    private void loseSightOf(String gone) {
+    private void reportUnreachable(String gone) {
         for (String other : List.of("n1", "n2", "n3")) {
             if (!other.equals(gone)) {
                 cluster.core(other).peerReachable(gone, false);
@@ -48,9 +51,9 @@ class RaftLeaseTest {
     }
 
     @Test
-    void theLeaderReadsWithoutARound() {
+    void theLeaderReadsWithoutAReadIndexRound() {
         assertServedAtOnce("n1", 1);
-        live(5_000);
+        runFor(5_000);
         assertServedAtOnce("n1", 2);
     }
 
@@ -64,7 +67,7 @@ class RaftLeaseTest {
     }
 
     @Test
-    void theLeaderAsksAgainWhenItsLeaseIsOver() {
+    void theLeaderNeedsConfirmationAfterItsLeaseExpires() {
         cluster.isolate("n1");
         cluster.pass(300);
         cluster.read("n1", 1);
@@ -73,13 +76,13 @@ class RaftLeaseTest {
         cluster.read("n1", 2);
         assertThat(cluster.readsReady).hasSize(1);
         cluster.heal("n1");
-        live(100);
+        runFor(100);
         assertThat(cluster.readsReady).hasSize(2);
         assertServedAtOnce("n1", 3);
     }
 
     @Test
-    void readsAreAnsweredInTheirOrderWhenTheLeaseComesBack() {
+    void readsAreAnsweredInOrderWhenTheLeaseIsRenewed() {
         cluster.pass(100);
         cluster.deliver("n1", "n2");
         List<ScriptedCluster.Mail> late = cluster.take("n2", "n1");
@@ -93,47 +96,47 @@ class RaftLeaseTest {
     }
 
     @Test
-    void withoutAClockThatWasReadAnewNoLeaseDecides() {
+    void theLeaseIsNotUsedWithoutAFreshClockReading() {
         cluster.core("n1").read(1);
         Effects effects = cluster.core("n1").takeEffects();
         assertThat(effects.readsReady()).isEmpty();
-        assertThat(effects.messages()).hasSize(2); // a round
+        assertThat(effects.messages()).hasSize(2); // A ReadIndex round.
     }
 
     @Test
-    void theClockThatDecidesIsTheOneReadLast() {
+    void theLeaseIsCheckedAgainstTheLatestClockReading() {
         RaftCore leader = cluster.core("n1");
         leader.read(1);
-        // The loop was stopped since it handed in the time.
+        // The event loop was paused after it passed the time to the core.
         assertThat(leader.takeEffects(cluster.nowNanos + TIMES.askedNanos()).readsReady())
                 .isEmpty();
     }
 
     @Test
-    void followersElectNobodyBeforeTheirPromiseIsOver() {
+    void followersElectNoLeaderBeforeTheirPromiseExpires() {
         cluster.crash("n1");
-        loseSightOf("n1");
+        reportUnreachable("n1");
         for (int passed = 0; passed < LEASE_MILLIS - 100; passed += 50) {
             cluster.campaign("n2");
             cluster.campaign("n3");
-            live(50);
+            runFor(50);
             assertThat(cluster.core("n2").term()).isEqualTo(1);
             assertThat(cluster.core("n3").term()).isEqualTo(1);
         }
-        live(400);
+        runFor(400);
         assertThat(List.of(cluster.core("n2").role(), cluster.core("n3").role()))
                 .containsExactlyInAnyOrder(Role.LEADER, Role.FOLLOWER);
     }
 
     @Test
-    void aPromiseBindsWhoeverAsks() {
+    void aPromiseHoldsAgainstEveryCandidate() {
         cluster.isolate("n1");
-        loseSightOf("n1");
+        reportUnreachable("n1");
         RaftMessage.VoteRequest request = new RaftMessage.VoteRequest(9, 100, 8, false);
         cluster.core("n2").step("n3", request);
         cluster.drain("n2");
         assertThat(cluster.core("n2").term()).isEqualTo(1);
-        // It has heard of that term otherwise.
+        // The promise also holds when n2 learns of the new term from another message.
         cluster.core("n2").step("n3", new RaftMessage.VoteResponse(9, false));
         cluster.core("n2").step("n3", request);
         cluster.drain("n2");
@@ -148,18 +151,18 @@ class RaftLeaseTest {
             cluster.start(node);
         }
         cluster.campaign("n2");
-        live(LEASE_MILLIS - 10);
+        runFor(LEASE_MILLIS - 10);
         cluster.campaign("n2");
         cluster.settle();
         assertThat(cluster.core("n2").term()).isEqualTo(1);
-        live(10);
+        runFor(10);
         cluster.campaign("n2");
         cluster.settle();
         assertThat(cluster.core("n2").role()).isEqualTo(Role.LEADER);
     }
 
     @Test
-    void whoeverHandsOverHasNoLeaseAnyMoreAndNobodyWaits() {
+    void aTransferEndsTheLeaseAndDoesNotWaitForPromises() {
         cluster.core("n1").transferLeadership("n2");
         cluster.drain("n1");
         List<ScriptedCluster.Mail> order = cluster.take("n1", "n2");
@@ -177,7 +180,7 @@ class RaftLeaseTest {
         cluster.isolate("n2");
         cluster.core("n1").transferLeadership("n2");
         cluster.drain("n1");
-        live(2_000);
+        runFor(2_000);
         assertThat(cluster.core("n1").role()).isEqualTo(Role.LEADER);
         cluster.read("n1", 1);
         assertThat(cluster.readsReady).isEmpty();
@@ -186,7 +189,7 @@ class RaftLeaseTest {
     }
 
     @Test
-    void whoeverHasNoLeasesPromisesNothing() {
+    void aFollowerWithLeasesDisabledPromisesNothing() {
         ScriptedCluster plain = new ScriptedCluster(3);
         RaftMessage asking = new RaftMessage.AppendRequest(1, 0, 0, 0, 0, List.of(), 5, 500_000);
         plain.core("n2").step("n1", asking);
@@ -197,7 +200,7 @@ class RaftLeaseTest {
     }
 
     @Test
-    void nobodyPromisesForLongerThanItRemembers() {
+    void aFollowerRejectsALeaseLongerThanItsConfiguredMaximum() {
         RaftMessage asking =
                 new RaftMessage.AppendRequest(1, 1, 1, 1, 0, List.of(), 9_000_000, LEASE_MILLIS * 1_000 + 1);
         cluster.core("n2").step("n1", asking);
@@ -207,7 +210,7 @@ class RaftLeaseTest {
     }
 
     @Test
-    void aGroupOfOneStartsAsFastAsEver() {
+    void aSingleVoterRestartsWithoutWaitingForAPromise() {
         ScriptedCluster one = new ScriptedCluster(1, 100, RaftConfig.of("n1").withLeases(TIMES));
         one.elect("n1");
         one.crash("n1");

@@ -52,7 +52,7 @@ class RaftLogTest {
     }
 
     @Test
-    void truncationTakesDurabilityBack() {
+    void truncationLowersTheDurableIndex() {
         RaftLog log = emptyLog(10_000);
         log.append(entry(1, 1));
         log.append(entry(2, 1));
@@ -62,7 +62,7 @@ class RaftLogTest {
     }
 
     @Test
-    void evictsOnlyWhatIsDurableAndCommitted() {
+    void evictsOnlyDurableCommittedEntries() {
         RaftLog log = emptyLog(2 * entry(1, 1).countedBytes());
         for (int i = 1; i <= 6; i++) {
             log.append(entry(i, 1));

@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.PreVoteResponse;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Changes of the members, step by step (Ongaro, chapter 4). */
+/** Tests membership changes step by step (Ongaro, chapter 4). */
 class RaftMembershipTest {
 
     private final ScriptedCluster c = new ScriptedCluster(3);
@@ -44,7 +44,7 @@ class RaftMembershipTest {
         c.settle();
         assertThat(c.core("n4").lastIndex()).isEqualTo(3);
         assertThat(c.core("n1").commitIndex()).isEqualTo(2);
-        c.pass(1_000); // nor does it keep its leader in office
+        c.pass(1_000); // The learner's acknowledgements do not keep the leader from stepping down.
         assertThat(c.core("n1").role()).isEqualTo(Role.FOLLOWER);
     }
 
@@ -64,13 +64,16 @@ class RaftMembershipTest {
         assertThat(c.core("n2").role()).isEqualTo(Role.PRE_CANDIDATE);
     }
 
-    /** Otherwise nobody could be elected: one who needs the learner's vote has the shorter log, and cannot get it. */
+    /**
+     * Otherwise, no node could be elected. The candidate that needs the learner's vote has a shorter log, so the
+     * learner rejects it.
+     */
     @Test
     void aLearnerWithTheLongestLogLeadsAsALastResortAndHandsOver() {
         c.elect("n1");
         c.addLearner("n1", "n4");
         c.isolate("n1");
-        c.change("n1", new Promote("n4")); // nobody hears of it
+        c.change("n1", new Promote("n4")); // No other node receives this change.
         c.pass(1_200);
         c.mail.clear();
         c.campaign("n2");
@@ -79,7 +82,7 @@ class RaftMembershipTest {
         c.deliver("n2", "n3");
         c.deliver("n3", "n2");
         assertThat(c.core("n2").role()).isEqualTo(Role.LEADER);
-        c.deliver("n2", "n4"); // only the learner gets an entry of that term, then the leader is gone for good
+        c.deliver("n2", "n4"); // Only the learner receives an entry of this term before n2 fails permanently.
         c.crash("n2");
         c.mail.clear();
         c.heal("n1");
@@ -89,8 +92,8 @@ class RaftMembershipTest {
         c.settle();
         c.campaign("n1");
         c.settle();
-        assertThat(c.core("n1").role()).isNotEqualTo(Role.LEADER); // needs three of four
-        assertThat(c.core("n3").role()).isNotEqualTo(Role.LEADER); // n1 has more
+        assertThat(c.core("n1").role()).isNotEqualTo(Role.LEADER); // n1 needs three of four votes.
+        assertThat(c.core("n3").role()).isNotEqualTo(Role.LEADER); // n1 has the longer log.
         for (int i = 0; i < 200; i++) {
             c.pass(100);
             c.settle();
@@ -129,7 +132,7 @@ class RaftMembershipTest {
             c.pass(100);
             c.settle();
         }
-        // What it once was is no longer known.
+        // After a long silence, the leader cannot assume that n4 is still up to date.
         assertThat(progress("n1", "n4").caughtUp()).isFalse();
     }
 
@@ -148,17 +151,17 @@ class RaftMembershipTest {
     }
 
     @Test
-    void aMajorityIsOneOfTheNewConfigurationFromTheMomentItIsAppended() {
+    void aNewConfigurationDefinesTheMajorityOnceItIsAppended() {
         c.elect("n1");
         c.addVoter("n1", "n4");
         c.isolate("n3");
         c.isolate("n4");
         c.propose("n1", "a");
         c.settle();
-        assertThat(c.core("n1").commitIndex()).isEqualTo(3); // two of four are no majority
+        assertThat(c.core("n1").commitIndex()).isEqualTo(3); // Two of four are not a majority.
         assertThat(c.change("n1", new Remove("n4"))).isInstanceOf(Proposal.Accepted.class);
         c.settle();
-        assertThat(c.core("n1").commitIndex()).isEqualTo(5); // two of three are
+        assertThat(c.core("n1").commitIndex()).isEqualTo(5); // Two of three are a majority.
         assertThat(c.core("n1").configurationIndex()).isEqualTo(5);
         assertThat(c.core("n1").configurationAt(4).voters()).hasSize(4);
         assertThatThrownBy(() -> c.core("n1").configurationAt(6)).isInstanceOf(IllegalArgumentException.class);
@@ -169,9 +172,9 @@ class RaftMembershipTest {
         c.elect("n1");
         c.isolate("n3");
         assertThat(c.change("n1", new Remove("n1"))).isInstanceOf(Proposal.Accepted.class);
-        c.propose("n1", "a"); // still taken
+        c.propose("n1", "a"); // The leader still accepts proposals.
         c.settle();
-        assertThat(c.core("n1").commitIndex()).isEqualTo(1); // it does not count itself
+        assertThat(c.core("n1").commitIndex()).isEqualTo(1); // The leader does not count itself.
         assertThat(c.core("n1").role()).isEqualTo(Role.LEADER);
         c.heal("n3");
         c.pass(100);
@@ -185,11 +188,11 @@ class RaftMembershipTest {
         c.isolate("n2");
         c.isolate("n3");
         c.pass(5_000);
-        assertThat(c.core("n1").role()).isEqualTo(Role.FOLLOWER); // it is no member and does not try
+        assertThat(c.core("n1").role()).isEqualTo(Role.FOLLOWER); // A removed member does not campaign.
     }
 
     @Test
-    void aLeaderThatRemovedItselfStepsDownWhenNobodyTakesOver() {
+    void aRemovedLeaderStepsDownIfNoFollowerTakesOver() {
         c.elect("n1");
         c.change("n1", new Remove("n1"));
         c.deliver("n1", "n2");
@@ -205,7 +208,7 @@ class RaftMembershipTest {
             c.deliver("n2", "n1");
             c.deliver("n3", "n1");
             c.deliver("n1", "n2");
-            c.take("n1", "n3"); // the request to campaign goes to either of them, and is lost
+            c.take("n1", "n3"); // Drop the TimeoutNow message, which may go to either follower.
             c.mail.removeIf(m -> m.message() instanceof RaftMessage.TimeoutNow);
         }
         c.pass(100);
@@ -213,7 +216,7 @@ class RaftMembershipTest {
     }
 
     @Test
-    void whoIsNoMemberIsExcludedByANewVersionOfTheSameMembers() {
+    void excludingANonMemberOnlyRaisesTheConfigurationVersion() {
         ScriptedCluster three = new ScriptedCluster(3);
         three.elect("n1");
         assertThat(three.change("n1", new MemberChange.Exclude("n2")))
@@ -225,9 +228,9 @@ class RaftMembershipTest {
                 .isEqualTo(new Configuration(before.version() + 1, before.voters(), before.learners()));
     }
 
-    /** Ongaro, 4.2.2. Without it nobody could ever be elected again: the other one misses an entry. */
+    /** Otherwise, no node could ever be elected again, because the remaining member lacks an entry (Ongaro, 4.2.2). */
     @Test
-    void whoMayBeRemovedStillCampaignsWhileThatIsUndecided() {
+    void aMemberStillCampaignsWhileItsRemovalIsUncommitted() {
         ScriptedCluster two = new ScriptedCluster(2);
         two.elect("n1");
         two.isolate("n2");
@@ -252,11 +255,11 @@ class RaftMembershipTest {
     }
 
     /**
-     * The same, when the member has forgotten in a restart how much is committed, and joined without knowing the
-     * members.
+     * A member whose removal is uncommitted must also campaign if it joined without a configuration and has lost its
+     * commit index in a restart.
      */
     @Test
-    void whoMayBeRemovedCampaignsWhateverItKnowsToBeCommitted() {
+    void aMemberWithAnUncommittedRemovalCampaignsWithoutACommitIndex() {
         ScriptedCluster one = new ScriptedCluster(1);
         one.elect("n1");
         one.addVoter("n1", "n2");
@@ -294,7 +297,7 @@ class RaftMembershipTest {
         c.settle();
         c.heal("n3");
         for (int i = 0; i < 50; i++) {
-            c.pass(100); // n3 was never told
+            c.pass(100); // n3 has not received its removal.
             c.settle();
         }
         assertThat(c.core("n3").role()).isEqualTo(Role.PRE_CANDIDATE);
@@ -319,7 +322,7 @@ class RaftMembershipTest {
     }
 
     @Test
-    void whoIsAddedAgainStartsFromNothing() {
+    void theProgressOfAReaddedMemberIsReset() {
         c.elect("n1");
         c.addVoter("n1", "n4");
         assertThat(progress("n1", "n4").matchIndex()).isEqualTo(3);
@@ -333,21 +336,21 @@ class RaftMembershipTest {
     }
 
     @Test
-    void aReadRoundIsConfirmedByTheVotersOfNow() {
+    void aReadIndexRoundIsConfirmedByTheCurrentVoters() {
         ScriptedCluster two = new ScriptedCluster(2);
         two.elect("n1");
         two.isolate("n2");
         two.read("n1", 5);
         two.settle();
         assertThat(two.readsReady).isEmpty();
-        two.change("n1", new Remove("n2")); // n1 alone is the majority now
+        two.change("n1", new Remove("n2")); // n1 alone is now a majority.
         two.settle();
         assertThat(two.readsReady).extracting(Effects.ReadReady::context).containsExactly(5L);
         assertThat(two.core("n1").commitIndex()).isEqualTo(2);
     }
 
     @Test
-    void aMessageOfALeaderThatIsNotKnownAsAMemberIsTaken() {
+    void anAppendFromALeaderOutsideTheKnownConfigurationIsAccepted() {
         c.make("n4");
         c.core("n4").step("n1", new RaftMessage.AppendRequest(3, 0, 0, 0, 0, List.of()));
         c.drain("n4");

@@ -57,7 +57,7 @@ class RaftMessageCodecTest {
             new Golden("0107ffffffffffffffff7f", new RaftMessage.TimeoutNow(Long.MAX_VALUE)));
 
     @Test
-    void bytesStayWhatTheyAre() {
+    void theEncodingMatchesTheGoldenBytes() {
         for (Golden golden : GOLDEN) {
             byte[] bytes = encode(golden.message);
             assertThat(HexFormat.of().formatHex(bytes)).as("%s", golden.message).isEqualTo(golden.hex);
@@ -93,7 +93,7 @@ class RaftMessageCodecTest {
     }
 
     @Test
-    void cutShortIsMalformed() {
+    void aTruncatedMessageIsMalformed() {
         for (Golden golden : GOLDEN) {
             byte[] bytes = encode(golden.message);
             for (int length = 0; length < bytes.length; length++) {
@@ -108,7 +108,7 @@ class RaftMessageCodecTest {
         }
     }
 
-    /** What the first released version reads, which does not look at what follows. */
+    /** Returns the message as the first release decodes it. That release ignores the trailing fields. */
     private static RaftMessage asReadByTheFirstVersion(RaftMessage message) {
         return message instanceof RaftMessage.PreVoteResponse m
                 ? new RaftMessage.PreVoteResponse(m.term(), m.campaignTerm(), m.granted())
@@ -133,14 +133,14 @@ class RaftMessageCodecTest {
     @Test
     void lengthsAreCheckedBeforeAnythingIsAllocated() {
         for (String hex : List.of(
-                "0105050402030" + "7" + "ffffffffffffffff7f", // entries without end
-                "01050504020307" + "01" + "0501" + "ffffffff07" + "61", // a payload of 2 GB
-                "01050504020307" + "01" + "0503" + "00", // a kind that is not known
-                "02070500", // another version
-                "011405", // another type
-                "010405" + "02", // neither true nor false
-                "0107" + "8000", // a number that is longer than it needs to be
-                "0107" + "ffffffffffffffffff01")) { // a negative number
+                "0105050402030" + "7" + "ffffffffffffffff7f", // A huge entry count.
+                "01050504020307" + "01" + "0501" + "ffffffff07" + "61", // A payload of 2 GB.
+                "01050504020307" + "01" + "0503" + "00", // An unknown entry kind.
+                "02070500", // An unknown version.
+                "011405", // An unknown message type.
+                "010405" + "02", // An invalid boolean.
+                "0107" + "8000", // An overlong varint.
+                "0107" + "ffffffffffffffffff01")) { // A negative number.
             assertThatThrownBy(() -> RaftMessageCodec.decode(
                             ByteBuffer.wrap(HexFormat.of().parseHex(hex))))
                     .as(hex)
@@ -149,7 +149,7 @@ class RaftMessageCodecTest {
     }
 
     @Test
-    void randomMessagesComeBackAsTheyWere() {
+    void randomMessagesRoundTrip() {
         SplittableRandom random = new SplittableRandom(11);
         for (int i = 0; i < 5_000; i++) {
             RaftMessage message = randomMessage(random);
@@ -174,7 +174,7 @@ class RaftMessageCodecTest {
             }
             try {
                 RaftMessage message = RaftMessageCodec.decode(ByteBuffer.wrap(bytes));
-                // What is understood has one encoding.
+                // Every valid message has exactly one encoding.
                 byte[] again = encode(message);
                 if (!Arrays.equals(again, 0, again.length, bytes, 0, again.length)) {
                     throw new AssertionError("-Dcodec.seed=" + seed + " mutation " + i + ": " + message);
@@ -242,7 +242,7 @@ class RaftMessageCodecTest {
                 request == 0 ? 0 : number(random));
     }
 
-    /** Of every length equally often. */
+    /** Returns a non-negative number, with all bit lengths about equally likely. */
     private static long number(SplittableRandom random) {
         return random.nextLong() >>> (1 + random.nextInt(63));
     }

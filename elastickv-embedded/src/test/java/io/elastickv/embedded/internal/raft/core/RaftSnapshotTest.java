@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Logs that are cut off at their beginning or have lost their end, and the snapshots that help. */
+/** Tests compacted logs, logs that have lost their end, and recovery from snapshots. */
 class RaftSnapshotTest {
 
     private final ScriptedCluster c = new ScriptedCluster(3);
@@ -22,7 +22,7 @@ class RaftSnapshotTest {
         return new AppendRequest(term, prevIndex, prevTerm, commit, 0, List.of(entries));
     }
 
-    /** n1 leads with ten entries committed, of which n3 has the first one only. */
+    /** Makes n1 the leader and commits ten entries. n3 receives only the first entry. */
     private void n3FallsBehind() {
         c.elect("n1");
         c.isolate("n3");
@@ -42,7 +42,7 @@ class RaftSnapshotTest {
         assertThat(c.core("n1").termAt(5)).isEqualTo(-1);
         assertThat(c.core("n1").committedEntries(7, 10, 1_000)).hasSize(4);
         assertThat(c.core("n1").committedEntries(6, 10, 1_000)).isEmpty();
-        c.core("n1").compact(3); // late
+        c.core("n1").compact(3); // An outdated request changes nothing.
         assertThat(c.core("n1").firstIndex()).isEqualTo(7);
         assertThatThrownBy(() -> c.core("n2").compact(6)).isInstanceOf(IllegalArgumentException.class);
     }
@@ -69,7 +69,7 @@ class RaftSnapshotTest {
         c.settle();
         assertThat(c.fetches).containsExactly(new Effects.FetchSnapshot("n1", 8));
         assertThat(c.core("n1").progress().get(1).state()).isEqualTo(PeerProgress.State.NEEDS_SNAPSHOT);
-        assertThat(c.core("n3").leader()).isEqualTo("n1"); // heartbeats go on
+        assertThat(c.core("n3").leader()).isEqualTo("n1"); // Heartbeats continue.
         c.core("n3").snapshotFailed();
         c.drain("n3");
         c.settle();
@@ -103,7 +103,7 @@ class RaftSnapshotTest {
         s.settle();
         assertThat(s.logReads).containsExactly(new Effects.LogRead("n3", 2, 10, 100_000));
         List<LogEntry> read = List.copyOf(s.durableLog("n1").subList(1, 5));
-        s.compact("n1", 2); // of what was read the first entry is the one before the log now
+        s.compact("n1", 2); // The first entry of the pending read is now compacted.
         s.core("n1").logRead("n3", 2, read);
         s.drain("n1");
         s.settle();
@@ -112,7 +112,7 @@ class RaftSnapshotTest {
     }
 
     @Test
-    void anotherLeaderIsAskedAnew() {
+    void aFollowerFetchesAgainFromANewLeader() {
         n3FallsBehind();
         c.compact("n1", 8);
         c.compact("n2", 7);
@@ -128,11 +128,11 @@ class RaftSnapshotTest {
     }
 
     @Test
-    void aRequestThatIsNoLongerTrueIsIgnored() {
+    void anOutdatedSnapshotNoticeIsIgnored() {
         c.elect("n1");
-        c.core("n3").step("n1", new SnapshotRequired(1, 1)); // it has that entry
-        c.core("n3").step("n2", new SnapshotRequired(1, 9)); // does not lead
-        c.core("n3").step("n1", new SnapshotRequired(0, 9)); // leads no more
+        c.core("n3").step("n1", new SnapshotRequired(1, 1)); // n3 has this entry.
+        c.core("n3").step("n2", new SnapshotRequired(1, 9)); // n2 is not the leader.
+        c.core("n3").step("n1", new SnapshotRequired(0, 9)); // The term is outdated.
         c.drain("n3");
         assertThat(c.fetches).isEmpty();
     }
@@ -149,7 +149,7 @@ class RaftSnapshotTest {
     }
 
     @Test
-    void nothingStaysIfItDoesNot() {
+    void theSuffixIsDiscardedIfItConflictsWithTheSnapshot() {
         c.crash("n1");
         c.plantLog("n1", new HardState(2, null), entry(1, 1), entry(2, 1), entry(3, 2), entry(4, 2));
         c.start("n1");
@@ -157,15 +157,15 @@ class RaftSnapshotTest {
         assertThat(c.core("n1").firstIndex()).isEqualTo(4);
         assertThat(c.core("n1").lastIndex()).isEqualTo(3);
         assertThat(c.core("n1").readableIndex()).isEqualTo(3);
-        assertThat(c.core("n1").term()).isEqualTo(3); // who has an entry of a term is in it
+        assertThat(c.core("n1").term()).isEqualTo(3); // The node adopts the snapshot's term.
         assertThat(c.durableState("n1").term()).isEqualTo(3);
     }
 
     @Test
-    void aSnapshotBringsTheMembersAsOfThen() {
+    void aSnapshotInstallsItsConfiguration() {
         c.install("n1", 5, 1, Configuration.of(List.of("n1", "n2")).withLearner("n9"));
         assertThat(c.core("n1").configuration().learners()).containsExactly("n9");
-        c.install("n1", 6, 1, Configuration.EMPTY); // of a replica that has not heard of any
+        c.install("n1", 6, 1, Configuration.EMPTY); // The sender knows no configuration.
         assertThat(c.core("n1").configuration().learners()).containsExactly("n9");
     }
 
@@ -173,7 +173,7 @@ class RaftSnapshotTest {
     void aDeposedLeaderThatContradictsASnapshotGetsNoAnswer() {
         c.core("n3").step("n1", append(1, 0, 0, 0, entry(1, 1)));
         c.drain("n3");
-        c.install("n3", 4, 1, configuration()); // what the leader after n1 has committed
+        c.install("n3", 4, 1, configuration()); // Committed by the successor of n1.
         c.mail.clear();
         c.core("n3").step("n1", append(2, 4, 2, 0));
         c.core("n3").step("n1", append(2, 2, 1, 0, entry(3, 1), entry(4, 2), entry(5, 2)));
@@ -183,7 +183,7 @@ class RaftSnapshotTest {
     }
 
     @Test
-    void whoHasLostItsStateVotesAndStoresButDoesNotLead() {
+    void aReplicaWithoutStateVotesAndStoresEntriesButDoesNotLead() {
         n3FallsBehind();
         c.compact("n2", 8);
         c.crash("n2");
@@ -196,17 +196,17 @@ class RaftSnapshotTest {
         c.mail.clear();
         c.campaign("n1");
         c.settle();
-        assertThat(c.core("n1").role()).isEqualTo(Role.LEADER); // with its vote
-        assertThat(c.core("n1").commitIndex()).isEqualTo(11); // and its acknowledgement
+        assertThat(c.core("n1").role()).isEqualTo(Role.LEADER); // Elected with the vote of n2.
+        assertThat(c.core("n1").commitIndex()).isEqualTo(11); // n2 also acknowledges entries.
         assertThat(c.fetches).containsExactly(new Effects.FetchSnapshot("n1", 8));
-        assertThat(c.core("n2").acceptsSnapshot(7)).isFalse(); // there would be a gap
+        assertThat(c.core("n2").acceptsSnapshot(7)).isFalse(); // It would leave a gap before the log.
         c.install("n2", "n1");
         assertThat(c.core("n2").stateLost()).isFalse();
         assertThat(c.core("n2").appliedIndex()).isEqualTo(11);
     }
 
     @Test
-    void whoHasLostItsMemoryDoesNotVoteBeforeItHasWhatItAcknowledged() {
+    void aReplicaThatLostEntriesDoesNotVoteUntilItHasRecoveredThem() {
         n3FallsBehind();
         c.crash("n2");
         c.loseMemory("n2", 4);
@@ -216,31 +216,31 @@ class RaftSnapshotTest {
         c.pass(2_000);
         c.settle();
         assertThat(c.core("n2").memoryLost()).isTrue();
-        assertThat(c.core("n3").role()).isNotEqualTo(Role.LEADER); // it lacks what is committed
+        assertThat(c.core("n3").role()).isNotEqualTo(Role.LEADER); // n3 lacks committed entries.
         assertThat(c.core("n2").role()).isEqualTo(Role.FOLLOWER);
         c.heal("n1");
         c.isolate("n3");
         c.campaign("n1");
         c.settle();
-        assertThat(c.core("n1").role()).isNotEqualTo(Role.LEADER); // not with that vote either
+        assertThat(c.core("n1").role()).isNotEqualTo(Role.LEADER); // n2 does not vote for n1 either.
         c.heal("n3");
         c.pass(2_000);
         c.settle();
         c.mail.clear();
         c.campaign("n1");
         c.settle();
-        assertThat(c.core("n1").role()).isEqualTo(Role.LEADER); // n3 votes for it
+        assertThat(c.core("n1").role()).isEqualTo(Role.LEADER); // n3 votes for n1.
         assertThat(c.core("n2").memoryLost()).isFalse();
         assertThat(c.core("n2").lastIndex()).isEqualTo(c.core("n1").lastIndex());
     }
 
     @Test
-    void theLeaderForgetsWhatWasAcknowledgedBeforeALoss() {
+    void theLeaderDiscardsAcknowledgementsFromBeforeALoss() {
         n3FallsBehind();
         c.crash("n2");
         c.loseMemory("n2", 4);
         c.start("n2");
-        assertThat(remembers("n2")).isTrue(); // for all that the leader knows
+        assertThat(remembers("n2")).isTrue(); // The leader does not know of the loss yet.
         c.isolate("n2");
         c.core("n1").step("n2", new RaftMessage.MemoryLost(c.core("n1").term(), 1));
         assertThat(remembers("n2")).isFalse();
@@ -249,7 +249,7 @@ class RaftSnapshotTest {
         c.settle();
         c.pass(200);
         c.settle();
-        assertThat(c.core("n1").role()).isEqualTo(Role.LEADER); // all the time
+        assertThat(c.core("n1").role()).isEqualTo(Role.LEADER); // n1 never lost the leadership.
         assertThat(remembers("n2")).isTrue();
         assertThat(c.core("n2").lastIndex()).isEqualTo(10);
         assertThat(c.core("n2").memoryLost()).isFalse();
@@ -262,7 +262,7 @@ class RaftSnapshotTest {
     }
 
     @Test
-    void whoIsAloneHasNobodyToAsk() {
+    void aSingleVoterRecoversFromALossByCommittingAMarker() {
         ScriptedCluster one = new ScriptedCluster(1);
         one.elect("n1");
         one.propose("n1", "a", "b");
@@ -271,7 +271,7 @@ class RaftSnapshotTest {
         one.start("n1");
         byte[] marker = {42};
         one.core("n1").markLosses(wallMillis -> Optional.of(marker));
-        // Until the marker is committed: a crash before that must not skip it.
+        // The loss stays recorded until the marker is committed, so that an earlier crash cannot skip the marker.
         assertThat(one.core("n1").memoryLost()).isTrue();
 
         one.elect("n1");

@@ -9,8 +9,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A few cores, a network that delivers when told to, and a transcript of what was said. Disks work at once unless a
- * node is told to hold its writes.
+ * A few Raft cores on a network that delivers messages only when the test requests it. The cluster records a transcript
+ * of all messages. Writes are durable immediately, unless the test calls {@link #holdWrites}.
  */
 final class ScriptedCluster {
 
@@ -33,9 +33,9 @@ final class ScriptedCluster {
         final List<Mail> heldMail = new ArrayList<>();
         boolean holdsWrites;
 
-        Node(RaftConfig config, Configuration born) {
+        Node(RaftConfig config, Configuration initialConfiguration) {
             this.config = config;
-            durableLog.setBaseConfiguration(born);
+            durableLog.setBaseConfiguration(initialConfiguration);
         }
     }
 
@@ -79,7 +79,7 @@ final class ScriptedCluster {
         }
     }
 
-    /** A replica that was just made, and knows nobody. */
+    /** Creates and starts a new replica with an empty configuration. */
     void make(String name) {
         RaftConfig d = RaftConfig.of(name);
         names.add(name);
@@ -112,7 +112,7 @@ final class ScriptedCluster {
         return core;
     }
 
-    /** A log to start from; for a node that was stopped. */
+    /** Sets the term, vote and log from which a stopped node will start. */
     void plantLog(String name, HardState state, LogEntry... entries) {
         Node node = node(name);
         node.durableState = state;
@@ -121,10 +121,10 @@ final class ScriptedCluster {
     }
 
     /**
-     * What a replica begins with of a group that is split off at {@code index}, with its vote in the first term; for a
-     * node that was stopped.
+     * Gives a stopped node the initial state of a group that was split off at {@code index}, including its vote in the
+     * first term.
      */
-    void plantBirth(String name, long index, HardState vote) {
+    void plantSplitOrigin(String name, long index, HardState vote) {
         Node node = node(name);
         node.durableState = vote;
         node.durableLog.base(index, vote.term(), node.durableLog.configurationAt(0));
@@ -152,7 +152,7 @@ final class ScriptedCluster {
                 new SplittableRandom(names.indexOf(name) + 1));
     }
 
-    /** Kills a node; what it held back is lost. */
+    /** Kills a node, which loses its held writes and messages. */
     void crash(String name) {
         Node node = node(name);
         node.core = null;
@@ -167,7 +167,7 @@ final class ScriptedCluster {
         node(name).holdsWrites = true;
     }
 
-    /** The disk catches up. */
+    /** Makes the held writes durable, and sends the messages that waited for them. */
     void releaseWrites(String name) {
         Node node = node(name);
         node.holdsWrites = false;
@@ -191,7 +191,7 @@ final class ScriptedCluster {
         isolated.remove(name);
     }
 
-    /** Lets time pass for everybody, without delivering anything. */
+    /** Advances the time on all nodes, without delivering any message. */
     void pass(long millis) {
         for (long i = 0; i < millis; i += 10) {
             nowNanos += 10 * MILLI;
@@ -225,7 +225,7 @@ final class ScriptedCluster {
         return proposal;
     }
 
-    /** Adds a member that is made for it, and has it catch up. */
+    /** Creates a replica, adds it as a learner, and lets it catch up. */
     void addLearner(String leader, String name) {
         make(name);
         change(leader, new MemberChange.AddLearner(name));
@@ -234,7 +234,7 @@ final class ScriptedCluster {
         settle();
     }
 
-    /** Adds a voter, decided on and caught up. */
+    /** Adds a learner, promotes it, and lets the promotion commit. */
     void addVoter(String leader, String name) {
         addLearner(leader, name);
         if (!(change(leader, new MemberChange.Promote(name)) instanceof Proposal.Accepted)) {
@@ -245,7 +245,7 @@ final class ScriptedCluster {
         settle();
     }
 
-    /** Everything committed is applied, and the log given up to {@code index}. */
+    /** Marks all committed entries as applied, and compacts the log up to {@code index}. */
     void compact(String name, long index) {
         Node node = node(name);
         core(name).applied(core(name).commitIndex());
@@ -255,7 +255,7 @@ final class ScriptedCluster {
         drain(name);
     }
 
-    /** Installs a snapshot of {@code source} at what it has committed. */
+    /** Installs a snapshot of {@code source}, taken at the commit index of that node. */
     void install(String name, String source) {
         RaftCore from = core(source);
         install(name, from.commitIndex(), from.termAt(from.commitIndex()), from.configurationAt(from.commitIndex()));
@@ -270,13 +270,13 @@ final class ScriptedCluster {
         drain(name);
     }
 
-    /** The state of a stopped node goes, its log stays. */
+    /** Discards the state of a stopped node, but keeps its log. */
     void loseState(String name) {
         node(name).appliedIndex = 0;
         node(name).durableLog.setBaseConfiguration(Configuration.EMPTY);
     }
 
-    /** The log of a stopped node loses its end, and the node knows. */
+    /** Truncates the log of a stopped node, and records that the node may have lost entries. */
     void loseMemory(String name, long lastIndex) {
         node(name).durableLog.truncateTo(lastIndex);
         node(name).memoryLost = true;
@@ -287,7 +287,7 @@ final class ScriptedCluster {
         drain(name);
     }
 
-    /** Carries a node's effects out. */
+    /** Carries out all pending effects of a node. */
     void drain(String name) {
         Node node = node(name);
         RaftCore core = core(name);
@@ -357,20 +357,20 @@ final class ScriptedCluster {
         }
     }
 
-    /** Delivers everything there is, and what comes of it. */
+    /** Delivers messages until none is in flight, including the responses. */
     void settle() {
         while (!mail.isEmpty()) {
             deliver(mail.remove(0));
         }
     }
 
-    /** Delivers what is under way between two nodes now, but not what comes of it. */
+    /** Delivers the messages that are in flight from one node to another, but not the responses. */
     void deliver(String from, String to) {
         List<Mail> now = take(from, to);
         now.forEach(this::deliver);
     }
 
-    /** Takes what is under way between two nodes off the network. */
+    /** Removes and returns the messages that are in flight from one node to another. */
     List<Mail> take(String from, String to) {
         List<Mail> taken = new ArrayList<>();
         for (Iterator<Mail> it = mail.iterator(); it.hasNext(); ) {
@@ -392,7 +392,7 @@ final class ScriptedCluster {
         drain(m.to);
     }
 
-    /** Makes a node the leader, undisturbed. */
+    /** Makes a node the leader through an uncontested election. */
     void elect(String name) {
         campaign(name);
         settle();
@@ -413,7 +413,7 @@ final class ScriptedCluster {
         transcript.append(line).append('\n');
     }
 
-    /** What happened since the last call. */
+    /** Returns the events since the previous call. */
     String transcript() {
         String text = transcript.toString();
         transcript.setLength(0);

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Changes the members of a {@link SimCluster}: adds learners on spare and wiped nodes, promotes, removes and replaces,
- * the leader too. It never leaves a configuration without a majority of members that can vote: what no algorithm
- * survives is not asked for.
+ * Changes the membership of a {@link SimCluster}. It adds learners on spare and wiped nodes, promotes learners, and
+ * removes or replaces members, including the leader. It never proposes a configuration that lacks a majority of
+ * available voters, because no consensus algorithm can recover from such a configuration.
  */
 final class SimAdmin {
 
@@ -29,7 +29,7 @@ final class SimAdmin {
         everMembers.addAll(c.initial.voters());
     }
 
-    /** Nodes beyond those of the first members. */
+    /** Returns the number of nodes that host none of the initial members. */
     int spares() {
         return spares;
     }
@@ -56,7 +56,7 @@ final class SimAdmin {
         }
     }
 
-    /** Proposes a change, whatever comes to mind. */
+    /** Proposes a random membership change. */
     void actOn(SimNode leader) {
         if (!c.faulty || !leader.leads()) {
             return;
@@ -83,7 +83,7 @@ final class SimAdmin {
         }
     }
 
-    /** Proposes to take a member out. */
+    /** Proposes the removal of a member. */
     void remove(SimNode leader, String member) {
         if (c.faulty && leader.leads()) {
             propose(
@@ -107,7 +107,7 @@ final class SimAdmin {
             return;
         }
         if (everMembers.contains(node.name) && c.random.nextInt(4) != 0) {
-            // What was removed is deleted; if the node gets a replica again that is another member.
+            // A removed replica is deleted, so a new replica on the same node is a different member.
             node.wipe();
             node.start();
         }
@@ -129,9 +129,9 @@ final class SimAdmin {
         }
     }
 
-    // ---------------------------------------------------------------------------------------------- afterwards
+    // ---- recovery
 
-    /** Whether all members are there, and vote. */
+    /** Returns whether every member still exists and is a voter, and no membership change is in progress. */
     boolean repaired() {
         Configuration committed = c.oracle.committedConfiguration();
         return committed.learners().isEmpty()
@@ -141,7 +141,7 @@ final class SimAdmin {
                         .allMatch(n -> n.core().configuration().equals(committed));
     }
 
-    /** One step towards that. */
+    /** Proposes the next change that replaces a lost member or promotes a learner. */
     void repair() {
         for (SimNode node : new ArrayList<>(c.nodes)) {
             if (!node.leads()) {
@@ -158,9 +158,9 @@ final class SimAdmin {
         }
     }
 
-    /** What the node is now takes the place of what it was. */
+    /** Proposes the next step in replacing a lost member with the new replica on the same node. */
     private void replace(SimNode leader, String gone, Configuration now) {
-        String fresh = c.successor(gone).name;
+        String fresh = c.nodeOf(gone).name;
         if (now.isLearner(gone) || now.isVoter(fresh)) {
             leader.change(new MemberChange.Remove(gone));
         } else {

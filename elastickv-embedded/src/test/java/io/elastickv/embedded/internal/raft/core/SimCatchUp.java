@@ -76,7 +76,7 @@ final class SimCatchUp {
 
     void run() {
         List<String> voters = cluster.oracle.committedConfiguration().voters();
-        SimNode follower = cluster.successor(voters.get(random.nextInt(voters.size())));
+        SimNode follower = cluster.nodeOf(voters.get(random.nextInt(voters.size())));
         if (voters.size() < 3 || follower.leads()) {
             return;
         }
@@ -117,7 +117,7 @@ final class SimCatchUp {
             long committed = cluster.oracle.committedCount();
             cluster.runFor(100 * MILLI);
             if (cluster.oracle.committedConfiguration().members().stream()
-                    .allMatch(member -> cluster.successor(member).appliedIndex() >= committed)) {
+                    .allMatch(member -> cluster.nodeOf(member).appliedIndex() >= committed)) {
                 return;
             }
         }

@@ -15,40 +15,48 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of {@link RaftCore}s in one thread on virtual time, with everything that can go wrong chosen by one seed:
- * messages lost, delayed, duplicated, reordered, links cut in one or both directions, processes paused, crashed and
- * restarted, slow disks, torn writes, lost memories, damaged checkpoints, wiped nodes, snapshots that come late or
- * twice, lies of the failure detector, transfers of leadership, changes of the members. {@link SimFaults} makes the
- * trouble, {@link SimAdmin} changes the members, {@link SimOracle} checks every step; after the faults stop the cluster
- * must work again.
+ * Runs a cluster of {@link RaftCore}s in one thread on virtual time. One seed determines all faults:
+ *
+ * <ul>
+ *   <li>Messages are lost, delayed, duplicated and reordered, and links are cut in one or both directions.
+ *   <li>Processes pause, crash and restart, and the failure detector reports wrong results.
+ *   <li>Disks are slow, tear writes, lose unsynced entries, corrupt checkpoints, or are wiped.
+ *   <li>Snapshots arrive late or twice, leaders transfer their leadership, and the membership changes.
+ * </ul>
+ *
+ * <p>{@link SimFaults} injects the faults, {@link SimAdmin} changes the membership, and {@link SimOracle} checks every
+ * step. After the last fault, the cluster must recover.
  */
 final class SimCluster {
 
     static final long MILLI = 1_000_000;
     static final long TICK_NANOS = 10 * MILLI;
     private static final long FAULTY_NANOS = 1_500 * MILLI;
-    /** Long enough for some to go on without those who come late, and for groups to be idle. */
+    /** Long enough for a majority to continue without nodes that restart late, and for groups to become idle. */
     private static final long LONG_FAULTY_NANOS = 5_000 * MILLI;
 
     private static final long RECOVERY_NANOS = 15_000 * MILLI;
 
-    /** Far more than any seed needs. */
+    /** The limit that detects an endless exchange of messages. A correct run needs far fewer events. */
     private static final long MAX_EVENTS = 200_000;
 
-    /** What a seed is about; faults of all kinds happen in each. */
+    /** The situation that a seed emphasizes. Every profile also includes the general faults. */
     enum Profile {
         ANYTHING,
-        /** Whoever wins an election is killed or cut off within milliseconds (Ongaro, figure 3.7). */
-        LEADERS_DIE_YOUNG,
-        /** Several campaign at once while voters crash and come back at once. */
+        /** Most newly elected leaders are killed or isolated within milliseconds (Ongaro, figure 3.7). */
+        SHORT_LIVED_LEADERS,
+        /** Several nodes campaign at once, while voters crash and restart immediately. */
         CONTESTED_ELECTIONS,
-        /** Messages come again long after they were sent, and leaders that were cut off are asked to read. */
-        ECHOES,
-        /** The members change all the time, and whoever changes them is cut off in the middle of it. */
+        /** Duplicates of messages arrive much later, and isolated leaders receive reads. */
+        LATE_DUPLICATES,
+        /** The membership changes constantly, and the leader is often isolated in the middle of a change. */
         MEMBERSHIP,
-        /** Logs are short, so whoever was away needs a snapshot; disks forget. */
+        /** Logs are short, so a node needs a snapshot after an outage. Disks lose data. */
         SNAPSHOTS,
-        /** All lose their memory at once, and go on with what is left. Not among those that are drawn. */
+        /**
+         * All nodes lose their unsynced entries at once and continue with the remaining data. A test must select this
+         * profile explicitly.
+         */
         POWER_CUTS
     }
 
@@ -65,7 +73,7 @@ final class SimCluster {
     final SplittableRandom random;
     final SimLeases leases;
     final List<SimNode> nodes = new ArrayList<>();
-    /** The disks of replicas that are gone for good. */
+    /** The disks of permanently lost replicas, by member name. */
     final Map<String, SimDisk> lost = new HashMap<>();
 
     final Configuration initial;
@@ -111,12 +119,12 @@ final class SimCluster {
         Profile drawn = profiles[random.nextInt(profiles.length - 1)];
         profile = mutation.profile() != null ? mutation.profile() : drawn;
         List<String> names = new ArrayList<>();
-        // Majorities of even sizes are those that a step in each direction can part.
+        // With an even number of voters, adding one voter and removing another can create disjoint majorities.
         int size = profile == Profile.MEMBERSHIP && random.nextBoolean() ? 2 + 2 * random.nextInt(2) : drawnSize;
         for (int i = 1; i <= size; i++) {
             names.add("n" + i);
         }
-        oneByOne = random.nextInt(3) == 0 ^ profile == Profile.LEADERS_DIE_YOUNG;
+        oneByOne = random.nextInt(3) == 0 ^ profile == Profile.SHORT_LIVED_LEADERS;
         preferred = random.nextBoolean() ? null : names.get(random.nextInt(size));
         initial = Configuration.of(names);
         admin = new SimAdmin(this);
@@ -171,7 +179,7 @@ final class SimCluster {
                 RaftConfig.MAX_SMALL_APPEND_BYTES);
     }
 
-    /** Runs the whole story of this seed. */
+    /** Runs this seed: first the faults, then the recovery and its checks. */
     void run() {
         nodes.forEach(SimNode::start);
         after(0, this::client);
@@ -197,7 +205,7 @@ final class SimCluster {
             Event event = events.poll();
             nowNanos = event.atNanos;
             if (++eventsRun > MAX_EVENTS) {
-                throw new SimOracle.Violation("no end of messages: " + nodes);
+                throw new SimOracle.Violation("the messages never stop: " + nodes);
             }
             event.action.run();
         }
@@ -216,7 +224,7 @@ final class SimCluster {
         return 1 + random.nextLong(maxFsyncNanos);
     }
 
-    // ---------------------------------------------------------------------------------------------- network
+    // ---- network
 
     void send(SimNode from, String to, RaftMessage message) {
         RaftMessage sent = mutation.sent(this, from, to, message);
@@ -268,8 +276,8 @@ final class SimCluster {
     }
 
     /**
-     * Fetches a snapshot, which takes its time and may fail. Any replica's will do, not only the leader's; some come
-     * twice.
+     * Fetches a snapshot. The fetch takes time and may fail. The snapshot may come from any replica, not only from the
+     * leader, and may arrive twice.
      */
     void fetch(SimNode node, Effects.FetchSnapshot wanted, Consumer<@Nullable Checkpoint> arrival) {
         after(random.nextLong((random.nextInt(4) == 0 ? 300 : 10) * MILLI), () -> {
@@ -285,7 +293,7 @@ final class SimCluster {
     }
 
     private @Nullable Checkpoint offered(SimNode source, SimNode node, long leastIndex) {
-        // Over a connection of its own, which may work where the one for messages does not.
+        // Snapshots use their own connection, which may work although the link for messages is cut.
         boolean cutOff = cut[source.place][node.place] && random.nextBoolean();
         if (!source.running() || cutOff || (faulty && random.nextInt(6) == 0)) {
             return null;
@@ -295,12 +303,12 @@ final class SimCluster {
         if ((newest == null || newest.index() < leastIndex)
                 && !source.core().stateLost()
                 && source.appliedIndex() >= leastIndex) {
-            newest = source.checkpointNow(); // made on demand
+            newest = source.checkpointNow(); // Created on demand.
         }
         return newest != null && newest.index() < leastIndex && random.nextInt(4) != 0 ? null : newest;
     }
 
-    /** Does it now, or when the node's process runs again. */
+    /** Runs the action immediately, or when the node resumes if the node is paused. */
     void whenRunning(SimNode node, Runnable action) {
         if (node.paused) {
             held.get(node.place).add(action);
@@ -326,15 +334,15 @@ final class SimCluster {
         }
     }
 
-    /** The node where a member is, or null if it is gone for good. */
+    /** Returns the node that hosts the member, or null if the member is permanently lost. */
     @Nullable
     SimNode find(String name) {
         SimNode node = nodes.get(place(name));
         return node.name.equals(name) ? node : null;
     }
 
-    /** The node where a member is or was. */
-    SimNode successor(String name) {
+    /** Returns the node that hosts the member, or hosted it before the node was wiped. */
+    SimNode nodeOf(String name) {
         return nodes.get(place(name));
     }
 
@@ -342,16 +350,17 @@ final class SimCluster {
         return name.charAt(1) - '1';
     }
 
-    // ---------------------------------------------------------------------------------------------- members
+    // ---- members
 
-    /** Whether a member cannot vote now, or never again. */
+    /** Returns whether the member still exists and has lost neither its state nor log entries. */
     private boolean isAvailable(String member) {
         SimNode node = find(member);
         return node != null && !lost.containsKey(member) && !node.impaired();
     }
 
     /**
-     * Whether each configuration has a majority without {@code except}: otherwise nothing could ever be decided again.
+     * Returns whether each configuration has a majority of available voters without {@code except}. A group without
+     * such a majority could never commit again.
      */
     boolean survive(Collection<Configuration> configurations, @Nullable String except) {
         for (Configuration c : configurations) {
@@ -369,7 +378,7 @@ final class SimCluster {
         return lost.containsKey(member);
     }
 
-    // ---------------------------------------------------------------------------------------------- clients
+    // ---- clients
 
     private void client() {
         if (faulty) {
@@ -415,7 +424,7 @@ final class SimCluster {
                 .array();
     }
 
-    // ---------------------------------------------------------------------------------------------- recovery
+    // ---- recovery
 
     void reconnect() {
         for (boolean[] row : cut) {
@@ -433,7 +442,7 @@ final class SimCluster {
         for (SimNode node : nodes) {
             resume(node);
             if (node.up() && node.disk.memoryLost() && !node.acceptsLoss) {
-                node.crash(); // its operator has read what it says
+                node.crash(); // The operator restarts the node after reading its warning.
             }
             if (!node.up()) {
                 node.start();
@@ -445,14 +454,15 @@ final class SimCluster {
     }
 
     /**
-     * Liveness: once nothing fails any more, a write is acknowledged, what was wiped is replaced, all members apply
-     * everything, a node that is wiped now is replaced too, and everybody can read.
+     * Checks liveness after the last fault. A write must be acknowledged, wiped members must be replaced, and all
+     * members must apply every entry. A node that is wiped afterwards must also be replaced. Finally, every member must
+     * serve a read.
      */
     private void checkRecovery() {
         long deadline = nowNanos + RECOVERY_NANOS;
         boolean written = false;
         while (!written) {
-            advance(deadline, "no leader accepts a proposal");
+            advance(deadline, "no write is acknowledged");
             for (SimNode node : nodes) {
                 if (!written && node.core().role() == Role.LEADER) {
                     int before = acknowledged;
@@ -477,7 +487,7 @@ final class SimCluster {
             while (readsDone == before) {
                 node.read(nextRead++);
                 runUntil(nowNanos + 30 * MILLI);
-                advance(deadline, "no read on " + node.name);
+                advance(deadline, "no read succeeds on " + node.name);
             }
         }
     }
@@ -485,10 +495,10 @@ final class SimCluster {
     private void waitForHealth(long deadline) {
         while (!admin.repaired()) {
             admin.repair();
-            advance(deadline, "the members cannot be changed to those that are there");
+            advance(deadline, "the lost members are not replaced");
         }
         while (oracle.committedConfiguration().members().stream().anyMatch(this::isBehind)) {
-            advance(deadline, "not everybody applies everything");
+            advance(deadline, "a member has not applied all committed entries");
         }
     }
 

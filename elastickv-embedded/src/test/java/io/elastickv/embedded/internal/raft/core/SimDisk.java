@@ -6,30 +6,33 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What survives a crash of one replica. */
+/** The data of one replica that survives a crash. */
 final class SimDisk {
 
-    /** A state at an index: its bytes are a matter of course, since they follow from what was committed up to there. */
+    /**
+     * The state at a log index. The contents are omitted, because the committed entries up to that index determine
+     * them.
+     */
     record Checkpoint(long index, long term, Configuration configuration) {}
 
     HardState state = HardState.INITIAL;
     SimLog log = new SimLog();
     long commitIndex;
-    /** Newest first, two at most. */
+    /** At most two checkpoints, newest first. */
     final List<Checkpoint> checkpoints = new ArrayList<>();
 
-    /** The members that the replica was made with. */
-    final Configuration born;
+    /** The configuration with which the replica was created. */
+    final Configuration initialConfiguration;
     /**
-     * The end of the log, of terms up to this one, may be missing, until the core says that it has recovered; 0
-     * otherwise.
+     * The highest term whose entries may be missing from the end of the log. The value is 0 if nothing is missing, or
+     * once the core reports that it has recovered.
      */
     long forgottenUpToTerm;
-    /** What was durable before the memory was lost: it has been acknowledged. */
+    /** The terms of the lost entries, by index. The replica had acknowledged these entries as durable. */
     final Map<Long, Long> forgotten = new TreeMap<>();
 
-    SimDisk(Configuration born) {
-        this.born = born;
+    SimDisk(Configuration initialConfiguration) {
+        this.initialConfiguration = initialConfiguration;
     }
 
     void add(Checkpoint checkpoint) {
@@ -41,7 +44,7 @@ final class SimDisk {
         }
     }
 
-    /** The end of the log from {@code lastIndex} on is lost, and the replica knows that something may be. */
+    /** Discards the entries after {@code lastIndex}, and records that the replica may have lost entries. */
     void loseMemory(long lastIndex) {
         forgottenUpToTerm = Math.max(1, state.term());
         for (long i = lastIndex + 1; i <= log.lastIndex(); i++) {
@@ -55,7 +58,7 @@ final class SimDisk {
         return forgottenUpToTerm > 0;
     }
 
-    /** All is given up but term and vote. */
+    /** Discards the log and the checkpoints, and keeps only the term and the vote. */
     void startOver(long upToTerm) {
         for (LogEntry entry : log.entries()) {
             forgotten.put(entry.index(), entry.term());
@@ -66,7 +69,7 @@ final class SimDisk {
         forgottenUpToTerm = upToTerm;
     }
 
-    /** Whether the replica has, or had before it lost its memory, an entry. */
+    /** Returns whether the replica has the entry, or had it before losing data. */
     boolean hasHad(long index, long term) {
         return log.termAt(index) == term
                 || index < log.baseIndex()

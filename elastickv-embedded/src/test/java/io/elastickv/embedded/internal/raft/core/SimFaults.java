@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The trouble in a {@link SimCluster}. */
+/** Injects the faults into a {@link SimCluster}. */
 final class SimFaults {
 
     private static final long MILLI = SimCluster.MILLI;
@@ -15,10 +15,10 @@ final class SimFaults {
     private final Profile profile;
     private final int checkpointPercent;
     private final boolean checkpointsWhenQuiet;
-    private final boolean disksForget;
+    private final boolean disksLoseData;
 
-    private @Nullable SimNode firstRival;
-    private long rivalsUntilNanos;
+    private @Nullable SimNode firstLeader;
+    private long competitionUntilNanos;
     private long calmUntilNanos;
 
     int wiped;
@@ -26,7 +26,7 @@ final class SimFaults {
     int statesLost;
     int powerCuts;
 
-    /** How many faults met a quiescent group. */
+    /** The number of faults that hit a quiescent group. */
     int whileQuiescent;
 
     SimFaults(SimCluster cluster) {
@@ -36,24 +36,24 @@ final class SimFaults {
         int[] percents = {0, 2, 10, 30};
         checkpointPercent = profile == Profile.SNAPSHOTS ? 30 : percents[random.nextInt(percents.length)];
         checkpointsWhenQuiet = random.nextBoolean();
-        disksForget = profile == Profile.SNAPSHOTS || random.nextInt(profile == Profile.MEMBERSHIP ? 2 : 3) == 0;
+        disksLoseData = profile == Profile.SNAPSHOTS || random.nextInt(profile == Profile.MEMBERSHIP ? 2 : 3) == 0;
     }
 
     void begin() {
-        c.after(random.nextLong(100 * MILLI), this::trouble);
+        c.after(random.nextLong(100 * MILLI), this::injectFault);
     }
 
     private SimNode any() {
         return c.nodes.get(random.nextInt(c.nodes.size()));
     }
 
-    private void trouble() {
+    private void injectFault() {
         if (!c.faulty) {
             return;
         }
         c.after(
-                random.nextLong((c.mutation.idles() ? 600 : profile == Profile.LEADERS_DIE_YOUNG ? 300 : 60) * MILLI),
-                this::trouble);
+                random.nextLong((c.mutation.idles() ? 600 : profile == Profile.SHORT_LIVED_LEADERS ? 300 : 60) * MILLI),
+                this::injectFault);
         if (c.nowNanos < calmUntilNanos) {
             return;
         }
@@ -68,10 +68,10 @@ final class SimFaults {
             return;
         }
         if (profile == Profile.MEMBERSHIP && random.nextInt(3) == 0) {
-            rivals();
+            competingLeaders();
             return;
         }
-        if (profile == Profile.ECHOES && random.nextBoolean()) {
+        if (profile == Profile.LATE_DUPLICATES && random.nextBoolean()) {
             c.duplicateRate = 0.5;
             c.maxDelayNanos = (1 + random.nextInt(20)) * MILLI;
             c.nodes.stream()
@@ -86,16 +86,16 @@ final class SimFaults {
             return;
         }
         SimNode node = any();
-        switch (random.nextInt(disksForget ? 17 : 14)) {
+        switch (random.nextInt(disksLoseData ? 17 : 14)) {
             case 0, 1 -> crash(node, 200 * MILLI);
-            case 2 -> c.nodes.forEach(each -> crash(each, 50 * MILLI)); // a power cut
+            case 2 -> c.nodes.forEach(each -> crash(each, 50 * MILLI)); // A power cut.
             case 3 -> {
                 if (node.running()) {
                     pause(node, random.nextLong(300 * MILLI));
                 }
             }
             case 4 -> twoHalves();
-            case 5 -> { // one member alone, the leader if there is one
+            case 5 -> { // Isolate one member, preferably the leader.
                 int alone = node.place;
                 for (SimNode each : c.nodes) {
                     if (each.up() && each.core().role() == Role.LEADER) {
@@ -132,7 +132,7 @@ final class SimFaults {
         }
     }
 
-    // ---------------------------------------------------------------------------------------------- processes
+    // ---- processes
 
     private void crash(SimNode node, long downNanos) {
         if (node.up()) {
@@ -168,14 +168,14 @@ final class SimFaults {
         }
     }
 
-    // ---------------------------------------------------------------------------------------------- disks
+    // ---- disks
 
     private boolean mayImpair(SimNode node) {
         return !c.isGone(node.name) && c.survive(c.oracle.possible(), node.name);
     }
 
     private boolean wipe(SimNode node) {
-        // Without an administrator nobody would ever take the new member in.
+        // Only the administrator can add the replacement member.
         if (!c.admin.active() || node.disk.memoryLost() || !mayImpair(node)) {
             return false;
         }
@@ -186,18 +186,18 @@ final class SimFaults {
         return true;
     }
 
-    /** One more, when all is well again; whether it was possible. */
+    /** Tries to wipe one more follower after the cluster has recovered, and returns whether a follower was wiped. */
     boolean lastWipe() {
         List<String> voters = c.oracle.committedConfiguration().voters();
-        SimNode node = c.successor(voters.get(random.nextInt(voters.size())));
-        if (!disksForget || node.core().role() == Role.LEADER || !wipe(node)) {
+        SimNode node = c.nodeOf(voters.get(random.nextInt(voters.size())));
+        if (!disksLoseData || node.core().role() == Role.LEADER || !wipe(node)) {
             return false;
         }
         restart(node);
         return true;
     }
 
-    /** A machine without fsync goes down; changes of the members are synced there, too. */
+    /** Cuts the power of a machine that runs without fsync. Configuration entries are synced even in that mode. */
     private void loseMemory(SimNode node) {
         if (!node.up() || node.disk.memoryLost() || !mayImpair(node)) {
             return;
@@ -215,12 +215,12 @@ final class SimFaults {
     }
 
     /**
-     * All machines go down at once, and none has synced its log: each has it up to a point of its own. Checkpoints are
-     * synced, so they may be ahead of it.
+     * Cuts the power of all machines while their logs are unsynced. Each node keeps a different prefix of its log.
+     * Checkpoints are synced, so a checkpoint may be ahead of the log.
      */
     private void cutThePower() {
         if (c.nodes.stream().anyMatch(SimNode::impaired)) {
-            return; // still busy with the last time
+            return; // The cluster is still recovering from an earlier loss.
         }
         powerCuts++;
         for (SimNode node : c.nodes) {
@@ -232,19 +232,19 @@ final class SimFaults {
             long all = log.lastIndex() - log.baseIndex();
             long written = random.nextInt(3) == 0 ? all : random.nextLong(all + 1);
             node.disk.loseMemory(log.baseIndex() + written);
-            // Some come much later than others, and some are started without the consent of their operator at first.
+            // Some nodes restart much later than others, and some restart before their operator has accepted the loss.
             c.after(random.nextLong((random.nextInt(3) == 0 ? 4_000 : 60) * MILLI), () -> restart(node));
         }
         c.oracle.powerCut();
         if (random.nextBoolean()) {
             c.reconnect();
-            calmUntilNanos = c.nowNanos + 2_000 * MILLI; // so that those who are there go on without the others
+            calmUntilNanos = c.nowNanos + 2_000 * MILLI; // Lets the running nodes continue without the others.
         }
     }
 
-    /** Whether the newest checkpoint turns out to be unreadable. */
+    /** Decides whether the node finds its newest checkpoint unreadable at startup. */
     boolean damagesCheckpoint(SimNode node, boolean losesState) {
-        if (!c.faulty || !disksForget || random.nextInt(6) != 0 || (losesState && !mayImpair(node))) {
+        if (!c.faulty || !disksLoseData || random.nextInt(6) != 0 || (losesState && !mayImpair(node))) {
             return false;
         }
         if (losesState) {
@@ -259,7 +259,7 @@ final class SimFaults {
         }
     }
 
-    // ---------------------------------------------------------------------------------------------- network
+    // ---- network
 
     private void twoHalves() {
         c.reconnect();
@@ -274,7 +274,9 @@ final class SimFaults {
         }
     }
 
-    /** Cuts a member off; where the failure detectors work, the others are told. */
+    /**
+     * Isolates a member. If {@code detected} is true, the failure detectors of the other members report the failure.
+     */
     void isolate(int alone, boolean detected) {
         for (int i = 0; i < c.nodes.size(); i++) {
             c.cut[i][alone] = true;
@@ -287,9 +289,12 @@ final class SimFaults {
         }
     }
 
-    // ---------------------------------------------------------------------------------------------- stories
+    // ---- composite faults
 
-    /** The leader is restarted, everybody campaigns almost together, and some crash and come back right after. */
+    /**
+     * Restarts the leader and makes all nodes campaign almost simultaneously. Some nodes crash and restart right
+     * afterwards.
+     */
     private void contest() {
         for (SimNode node : c.nodes) {
             if (!node.up()) {
@@ -311,21 +316,21 @@ final class SimFaults {
         }
     }
 
-    /** A node has just won an election. */
+    /** Reacts to a node that has just won an election. */
     void elected(SimNode node) {
-        SimNode first = firstRival;
-        if (c.faulty && first != null && first != node && c.nowNanos < rivalsUntilNanos) {
-            secondRival(node, first);
+        SimNode first = firstLeader;
+        if (c.faulty && first != null && first != node && c.nowNanos < competitionUntilNanos) {
+            secondLeaderElected(node, first);
         } else if (profile == Profile.MEMBERSHIP && random.nextBoolean()) {
             c.after(random.nextLong(3 * MILLI), () -> c.admin.actOn(node));
         }
-        if (!c.faulty || profile != Profile.LEADERS_DIE_YOUNG) {
+        if (!c.faulty || profile != Profile.SHORT_LIVED_LEADERS) {
             return;
         }
         long[] lives = {2 * MILLI, 2 * MILLI, 8 * MILLI, 8 * MILLI, 100 * MILLI};
         c.after(random.nextLong(lives[random.nextInt(lives.length)]), () -> {
             if (c.faulty && node.up()) {
-                takeAway(node);
+                disconnectLeader(node);
                 for (int i = 0; i < 2; i++) {
                     SimNode next = any();
                     c.after(random.nextLong(30 * MILLI), () -> campaign(next));
@@ -334,7 +339,7 @@ final class SimFaults {
         });
     }
 
-    /** A leader has just proposed another configuration; it may not live to see it committed. */
+    /** Reacts to a proposed membership change, often by cutting the leader off before the change is committed. */
     void membersChanged(SimNode leader) {
         if (profile != Profile.MEMBERSHIP || random.nextInt(3) == 0) {
             return;
@@ -345,7 +350,7 @@ final class SimFaults {
                 return;
             }
             if (away) {
-                takeAway(leader);
+                disconnectLeader(leader);
             } else {
                 twoHalves();
                 c.after(random.nextLong(200 * MILLI), c::reconnect);
@@ -356,17 +361,17 @@ final class SimFaults {
     }
 
     /**
-     * Two leaders, each with its own next configuration: the first is cut off and changes the members, alone with it;
-     * the next leader changes them as soon as it is elected, and can reach all but one, which in turn only the first
-     * can reach.
+     * Creates two leaders with different uncommitted configurations. The first leader is isolated and then changes the
+     * membership. The second leader proposes another change as soon as it is elected. The network then splits: the
+     * first leader and one other node form one side, and the remaining nodes form the other side.
      */
-    private void rivals() {
+    private void competingLeaders() {
         for (SimNode node : c.nodes) {
             if (node.leads()) {
                 c.reconnect();
                 isolate(node.place, true);
-                firstRival = node;
-                rivalsUntilNanos = c.nowNanos + 300 * MILLI;
+                firstLeader = node;
+                competitionUntilNanos = c.nowNanos + 300 * MILLI;
                 c.admin.actOn(node);
                 c.after(100 * MILLI + random.nextLong(300 * MILLI), c::reconnect);
                 return;
@@ -374,8 +379,8 @@ final class SimFaults {
         }
     }
 
-    private void secondRival(SimNode second, SimNode first) {
-        firstRival = null;
+    private void secondLeaderElected(SimNode second, SimNode first) {
+        firstLeader = null;
         SimNode witness = any();
         if (witness == second) {
             return;
@@ -396,7 +401,7 @@ final class SimFaults {
 
     private void cutOff(SimNode from, SimNode to) {
         c.cut[from.place][to.place] = true;
-        // Not at once: who has just been elected is not in the state to be told.
+        // Deferred, because the new leader is still processing the effects of its election.
         c.after(1, () -> {
             if (from.running()) {
                 from.core().peerReachable(to.name, false);
@@ -405,8 +410,8 @@ final class SimFaults {
         });
     }
 
-    /** Either way the others hear of it, so that the next election comes soon. */
-    private void takeAway(SimNode leader) {
+    /** Isolates or crashes the leader. The other nodes detect either failure, so the next election starts soon. */
+    private void disconnectLeader(SimNode leader) {
         isolate(leader.place, true);
         if (random.nextBoolean()) {
             c.after(random.nextLong(60 * MILLI), c::reconnect);

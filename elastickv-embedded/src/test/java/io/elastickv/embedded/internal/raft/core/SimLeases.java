@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.SplittableRandom;
 
 /**
- * What a {@link SimCluster} has of its own if leaders read under leases: a clock for each node that runs at a speed of
- * its own, and hosts that hand events in before they look at the clock. Has its own random numbers, so that seeds
- * without leases stay what they are.
+ * Adds the conditions that matter for leader leases to a {@link SimCluster}. Each node's clock runs at its own rate,
+ * and a host may deliver events before it reads the clock. This class has its own random generator, so that it does not
+ * change the seeds that run without leader leases.
  */
 final class SimLeases {
 
@@ -26,7 +26,7 @@ final class SimLeases {
         boolean mixed = random.nextInt(8) == 0;
         double slowest = 1 - mutation.clockDrift();
         for (int i = 0; i < MOST_PLACES; i++) {
-            // The extremes are what matters.
+            // The extreme rates are the most likely to expose bugs.
             speeds[i] = random.nextBoolean() ? 1 : random.nextBoolean() ? slowest : random.nextDouble(slowest, 1);
             long asked = (40 + random.nextInt(61)) * SimCluster.MILLI;
             times[i] =
@@ -42,16 +42,17 @@ final class SimLeases {
         return used ? SimCluster.START_NANOS + (long) ((nowNanos - SimCluster.START_NANOS) * speeds[place]) : nowNanos;
     }
 
-    /** Whether what the host's loop takes for the present is that of its last turn. */
+    /** Decides whether the host delivers the next event without first updating the core's time. */
     boolean hostIsLate() {
         return used && random.nextBoolean();
     }
 
     /**
-     * The leader is cut off, or stands still; the others hear of it at once, some of them are restarted, and for as
-     * long as its lease may last they look for a successor while clients write to whoever leads, and read from it.
+     * Races a leader lease against a new election. The leader is isolated and may also be paused. The other nodes
+     * detect the failure at once, and may restart. While the lease may still be valid, they campaign, clients write to
+     * any new leader, and clients read from the old leader.
      *
-     * @return whether there was one
+     * @return whether a race was started
      */
     boolean race() {
         if (!used || random.nextInt(3) != 0) {

@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/** A log as a host keeps it: entries after a base, of which index and term are known. */
+/** A host's copy of the Raft log. The entries follow a base, of which only the index and the term are known. */
 final class SimLog {
 
     private long baseIndex;
     private long baseTerm;
     private final ArrayList<LogEntry> entries = new ArrayList<>();
-    /** As of the base; only where it is asked for. */
+    /** The configuration at the base. Only callers of {@link #configurationAt} need to set it. */
     private Configuration baseConfiguration = Configuration.EMPTY;
 
     private final TreeMap<Long, Configuration> configurations = new TreeMap<>();
@@ -45,16 +45,16 @@ final class SimLog {
         return entries.get((int) (index - baseIndex - 1));
     }
 
-    /** -1 if it is not known. */
+    /** Returns the term of the entry at {@code index}, or -1 if the term is unknown. */
     long termAt(long index) {
         return index == baseIndex ? baseTerm : has(index) ? get(index).term() : -1;
     }
 
-    /** Adds an entry, in the place of whatever stands there and after. */
+    /** Adds an entry, and discards any existing entries from its index onward. */
     void put(LogEntry entry) {
         if (entry.index() <= baseIndex || entry.index() > lastIndex() + 1) {
-            throw new SimOracle.Violation(
-                    "an append of " + entry + " to a log from " + baseIndex + " to " + lastIndex());
+            throw new SimOracle.Violation("cannot append " + entry + " to a log that covers the indexes from "
+                    + baseIndex + " to " + lastIndex());
         }
         truncateTo(entry.index() - 1);
         entries.add(entry);
@@ -70,7 +70,10 @@ final class SimLog {
         }
     }
 
-    /** Entries up to {@code index} are gone; the rest stays only if it follows. */
+    /**
+     * Discards the entries up to {@code index}. Later entries are kept only if the entry at that index has the given
+     * term.
+     */
     void base(long index, long term, Configuration configuration) {
         if (index < baseIndex) {
             throw new SimOracle.Violation("the log's base goes back from " + baseIndex + " to " + index);

@@ -4,12 +4,15 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A rule that a simulated cluster breaks on purpose, to show that the simulator notices. By default none. */
+/**
+ * A variation of the simulated cluster, usually a deliberate bug that the simulator must detect. The defaults describe
+ * a correct cluster.
+ */
 class SimMutation {
 
     static final SimMutation NONE = new SimMutation();
 
-    /** None either; leaders read under leases, and clocks run as differently as they may. */
+    /** A correct cluster whose leaders read under leases, and whose clock rates differ as much as allowed. */
     static final SimMutation LEASES = new SimMutation() {
         @Override
         boolean leases() {
@@ -17,7 +20,7 @@ class SimMutation {
         }
     };
 
-    /** None either; clients and faults pause for so long that groups become quiescent. */
+    /** A correct cluster whose clients and faults pause long enough for the group to become quiescent. */
     static final SimMutation IDLE = new SimMutation() {
         @Override
         boolean idles() {
@@ -44,7 +47,7 @@ class SimMutation {
         this(null, Rules.RAFT);
     }
 
-    /** With all seeds of one profile, for what only shows there. */
+    /** Creates a mutation that uses one profile for all seeds, for a bug that shows only in that profile. */
     SimMutation(SimCluster.@Nullable Profile profile) {
         this(profile, Rules.RAFT);
     }
@@ -58,12 +61,12 @@ class SimMutation {
         return profile;
     }
 
-    /** The rules of the cores. */
+    /** Returns the rules that the Raft cores follow. */
     final Rules rules() {
         return rules;
     }
 
-    /** Whether nothing is broken. */
+    /** Returns whether this is one of the variations without a bug. */
     final boolean isNone() {
         return this == NONE || this == LEASES || this == IDLE || (getClass() == SlowLinks.class && rules == Rules.RAFT);
     }
@@ -78,57 +81,60 @@ class SimMutation {
         return SimLinks.MAX_SMALL_APPEND_BYTES;
     }
 
-    /** Whether leaders read under leases. */
+    /** Returns whether leaders serve reads under leases. */
     boolean leases() {
         return false;
     }
 
-    /** Whether groups become quiescent. */
+    /** Returns whether the group can become quiescent. */
     boolean idles() {
         return false;
     }
 
-    /** By how much clocks may run differently. */
+    /** Returns the largest fraction by which a node's clock may run slow. */
     double clockDrift() {
         return 0.1;
     }
 
-    /** Whether the host reads the clock anew before a lease decides. */
-    boolean readsClockAnew() {
+    /** Returns whether the host reads the clock again before the core checks its leader lease. */
+    boolean rereadsClock() {
         return true;
     }
 
-    /** What the network makes of a message; {@code cluster} may send more. */
+    /**
+     * Returns the message to send in place of {@code message}. A mutation may send extra messages through
+     * {@code cluster}.
+     */
     RaftMessage sent(SimCluster cluster, SimNode from, String to, RaftMessage message) {
         return message;
     }
 
-    /** Whether the disk reports appends as durable before they are. */
+    /** Returns whether the disk reports appends as durable too early. */
     boolean durableTooEarly() {
         return false;
     }
 
-    /** What is left of a vote after a restart. */
+    /** Returns the term and vote that a node finds after a restart. */
     HardState restoredHardState(HardState durable) {
         return durable;
     }
 
-    /** What is left of the log after a restart. */
+    /** Returns the log that a node finds after a restart. */
     SimLog restoredLog(SimLog durable, RandomGenerator random) {
         return durable;
     }
 
-    /** What is left of the configurations in the log after a restart. */
+    /** Returns the configuration entries that a node finds after a restart. */
     List<LogEntry> restoredConfigurations(List<LogEntry> durable) {
         return durable;
     }
 
-    /** Whether messages that must wait for durability do. */
+    /** Returns whether the host holds back messages that must wait for a durable write. */
     boolean waitsForDurability() {
         return true;
     }
 
-    /** Who a replica is after it has lost everything. */
+    /** Returns the member name that a node uses after its disk was wiped. */
     String nameAfterWipe(String before, String fresh) {
         return fresh;
     }

@@ -9,9 +9,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of a {@link SimCluster} with one replica: the host of a {@link RaftCore}, with its state machine and clients.
- * The disk writes one group at a time, in order; a crash keeps a random prefix of what was not reported durable yet. A
- * node that is wiped goes on as another member.
+ * A node of a {@link SimCluster}. The node hosts one {@link RaftCore}, and simulates its state machine and clients. The
+ * disk writes one batch at a time, in order. A crash keeps a random prefix of the writes that were not yet reported as
+ * durable. A wiped node continues as a different member.
  */
 final class SimNode {
 
@@ -29,7 +29,7 @@ final class SimNode {
 
     final SimCluster cluster;
     final int place;
-    /** The identity of the replica. */
+    /** The member name of the replica, which changes when the node is wiped. */
     String name;
 
     private int identities;
@@ -42,8 +42,8 @@ final class SimNode {
     boolean acceptsLoss;
     SimDisk disk;
 
-    // Of this incarnation.
-    /** The log as it will be when everything is written. */
+    // The following state lasts until the process ends.
+    /** The log including the writes that are not durable yet. */
     private SimLog log = new SimLog();
 
     private final ArrayDeque<Write> queued = new ArrayDeque<>();
@@ -61,12 +61,12 @@ final class SimNode {
     int snapshotsInstalled;
     int startedOver;
 
-    SimNode(SimCluster cluster, int place, Configuration born) {
+    SimNode(SimCluster cluster, int place, Configuration initialConfiguration) {
         this.cluster = cluster;
         this.place = place;
         name = "n" + (place + 1);
         config = cluster.config(name);
-        disk = new SimDisk(born);
+        disk = new SimDisk(initialConfiguration);
     }
 
     boolean up() {
@@ -89,7 +89,7 @@ final class SimNode {
         return c;
     }
 
-    /** Whether the replica can neither vote nor lead for now, although it runs. */
+    /** Returns whether the replica has lost its state or the end of its log, and therefore cannot lead. */
     boolean impaired() {
         return disk.memoryLost() || (core == null ? losesState(disk.checkpoints) : core.stateLost());
     }
@@ -108,7 +108,7 @@ final class SimNode {
             disk.checkpoints.remove(0);
         }
         Checkpoint newest = losesState(disk.checkpoints) || disk.checkpoints.isEmpty() ? null : disk.checkpoints.get(0);
-        Configuration configuration = disk.log.baseIndex() == 0 ? disk.born : Configuration.EMPTY;
+        Configuration configuration = disk.log.baseIndex() == 0 ? disk.initialConfiguration : Configuration.EMPTY;
         appliedIndex = 0;
         appliedTerm = 0;
         if (newest != null) {
@@ -121,7 +121,7 @@ final class SimNode {
                     .map(Checkpoint::configuration)
                     .filter(known -> !known.equals(Configuration.EMPTY))
                     .findFirst()
-                    .orElse(disk.born);
+                    .orElse(disk.initialConfiguration);
         }
         disk.log.setBaseConfiguration(configuration);
         log = disk.log.copy();
@@ -132,8 +132,8 @@ final class SimNode {
                 cluster.profile == SimCluster.Profile.POWER_CUTS && (!cluster.faulty || cluster.random.nextInt(4) != 0);
         long last = log.lastIndex();
         int tail = Math.min(log.entries().size(), cluster.random.nextInt(5));
-        // Not always needed; but without it the group could replace, after a power cut, what is committed here
-        // unnoticed.
+        // The stored commit index is usually optional. After a power cut of all nodes, the replica needs it to notice
+        // that the group has replaced committed entries.
         boolean remembersCommit = cluster.profile == SimCluster.Profile.POWER_CUTS || cluster.random.nextBoolean();
         core = new RaftCore(
                 config,
@@ -162,14 +162,17 @@ final class SimNode {
         drain();
     }
 
-    /** Log matching, for what was put together from several sources. */
+    /** Checks log matching for a log that was assembled from a checkpoint or snapshot and stored entries. */
     private void checkLog() {
         for (LogEntry entry : log.entries()) {
             cluster.oracle.appended(name, entry, log.termAt(entry.index() - 1));
         }
     }
 
-    /** The process ends. A random prefix of what was on its way to the disk got there, entry by entry. */
+    /**
+     * Kills the process. A random prefix of the pending writes reaches the disk, and that prefix may end within a
+     * write.
+     */
     void crash() {
         core = null;
         incarnation++;
@@ -196,7 +199,7 @@ final class SimNode {
         readsToServe.clear();
     }
 
-    /** Everything is gone; the node goes on as a member that nobody knows. */
+    /** Erases the disk. The node continues as a new member that no configuration contains. */
     void wipe() {
         if (core != null) {
             crash();
@@ -209,7 +212,7 @@ final class SimNode {
         disk = new SimDisk(Configuration.EMPTY);
     }
 
-    /** This node's monotonic clock. */
+    /** Returns the time of this node's monotonic clock. */
     long clockNanos() {
         return cluster.leases.clockNanos(place, cluster.nowNanos);
     }
@@ -229,12 +232,12 @@ final class SimNode {
             for (OpenRead read : reads.values()) {
                 if (clockNanos() - read.startedNanos
                         > config.electionTimeoutNanos() + 2 * SimCluster.TICK_NANOS + cluster.pausedRecentlyNanos) {
-                    throw new SimOracle.Violation("a read on " + name + " never ends");
+                    throw new SimOracle.Violation("a read on " + name + " never completes");
                 }
             }
             drain();
             if (core().nextDeadlineNanos() <= clockNanos()) {
-                throw new SimOracle.Violation(name + " would make its host spin: " + this);
+                throw new SimOracle.Violation(name + " has a deadline in the past, so its host would spin: " + this);
             }
             cluster.faults.maybeCheckpoint(this);
         }
@@ -253,7 +256,10 @@ final class SimNode {
         drainSometimes();
     }
 
-    /** The group went on without what this replica has; a crash in the middle leaves it as it was. */
+    /**
+     * Discards this replica's history after the group has replaced it. Sometimes the node crashes first, which leaves
+     * the disk unchanged.
+     */
     private void startOver(HistoryReplacedException e) {
         crash();
         if (cluster.random.nextInt(8) != 0) {
@@ -263,7 +269,7 @@ final class SimNode {
         start();
     }
 
-    /** Proposes and remembers what to acknowledge. */
+    /** Proposes commands and records them for acknowledgement. Returns whether the core accepted the proposal. */
     boolean propose(List<byte[]> payloads) {
         Proposal proposal = core().propose(payloads);
         if (proposal instanceof Proposal.Accepted accepted) {
@@ -293,11 +299,11 @@ final class SimNode {
         }
     }
 
-    /** One turn of the host's loop. */
+    /** Carries out all pending effects of the core, like one event-loop iteration. */
     void drain() {
         RaftCore c = core();
         while (c.hasEffects()) {
-            Effects effects = c.takeEffects(cluster.mutation.readsClockAnew() ? clockNanos() : tickedNanos);
+            Effects effects = c.takeEffects(cluster.mutation.rereadsClock() ? clockNanos() : tickedNanos);
             if (effects.roleChanged() && effects.role() == Role.LEADER) {
                 SimLog whole = log.copy();
                 effects.appends().forEach(whole::put);
@@ -306,13 +312,13 @@ final class SimNode {
             }
             if (effects.commitIndex() < seenCommit) {
                 throw new SimOracle.Violation(
-                        name + " takes its commit index back from " + seenCommit + " to " + effects.commitIndex());
+                        name + " lowers its commit index from " + seenCommit + " to " + effects.commitIndex());
             }
             seenCommit = effects.commitIndex();
             write(effects);
             if (cluster.mutation.isNone() && !c.configuration().equals(log.configurationAt(Long.MAX_VALUE))) {
-                throw new SimOracle.Violation("configuration: " + name + " takes " + c.configuration()
-                        + " to be in effect, its log says " + log.configurationAt(Long.MAX_VALUE));
+                throw new SimOracle.Violation("configuration: " + name + " uses " + c.configuration()
+                        + ", but its log contains " + log.configurationAt(Long.MAX_VALUE));
             }
             for (Effects.LogRead wanted : effects.logReads()) {
                 answerLogRead(wanted);
@@ -349,12 +355,12 @@ final class SimNode {
     private OpenRead endRead(long context) {
         OpenRead read = reads.remove(context);
         if (read == null) {
-            throw new SimOracle.Violation("a read on " + name + " ends twice");
+            throw new SimOracle.Violation("a read on " + name + " completes twice");
         }
         return read;
     }
 
-    // ---------------------------------------------------------------------------------------------- disk
+    // ---- disk
 
     private void write(Effects effects) {
         for (LogEntry entry : effects.appends()) {
@@ -409,7 +415,7 @@ final class SimNode {
         List<Write> done = writing;
         done.forEach(this::persist);
         writing = List.of();
-        // A loop that stands still learns of it later; the disk does not wait for it.
+        // The disk continues while the process is paused, so the core may be notified later.
         cluster.whenRunning(this, () -> {
             if (ofIncarnation != incarnation) {
                 return;
@@ -467,10 +473,11 @@ final class SimNode {
         });
     }
 
-    // ---------------------------------------------------------------------------------------------- snapshots
+    // ---- snapshots
 
     /**
-     * Writes a checkpoint of the state as it is now; when it is durable the log is given up to one of those there are.
+     * Writes a checkpoint of the current state. When the checkpoint is durable, the node compacts the log up to one of
+     * its stored checkpoints.
      */
     void checkpoint() {
         if (checkpointing || core().stateLost() || appliedIndex == 0) {
@@ -510,7 +517,7 @@ final class SimNode {
         startWriting();
     }
 
-    /** A snapshot has arrived, or not. */
+    /** Handles the result of a snapshot fetch. {@code found} is null if the fetch failed. */
     private void fetched(@Nullable Checkpoint found) {
         if (found == null || !core().acceptsSnapshot(found.index())) {
             core().snapshotFailed();
@@ -549,7 +556,7 @@ final class SimNode {
         drain();
     }
 
-    // ---------------------------------------------------------------------------------------------- state machine
+    // ---- state machine
 
     private void apply(RaftCore c) {
         while (!c.stateLost() && appliedIndex < c.commitIndex()) {

@@ -86,7 +86,7 @@ final class SimOracle {
         Placed placed = new Placed(entry, previousTerm);
         Placed other = entries.putIfAbsent(entry.index() << 20 | entry.term(), placed);
         if (other != null && !other.equals(placed)) {
-            throw new Violation("log matching: " + node + " has " + placed + ", elsewhere it is " + other);
+            throw new Violation("log matching: " + node + " has " + placed + ", but another node has " + other);
         }
         if (other == null && entry.kind() == EntryKind.CONFIGURATION) {
             proposed.computeIfAbsent(entry.index(), i -> new HashSet<>()).add(Configuration.decode(entry.payload()));
@@ -108,7 +108,8 @@ final class SimOracle {
         if (at < committed.size()) {
             LogEntry other = committed.get(at).entry;
             if (!other.equals(entry)) {
-                throw new Violation("state machine safety: " + node + " applies " + entry + ", others " + other);
+                throw new Violation(
+                        "state machine safety: " + node + " applies " + entry + ", but other nodes applied " + other);
             }
             return;
         }
@@ -117,8 +118,8 @@ final class SimOracle {
             onMajority |= isOnMajority(c, entry);
         }
         if (!onMajority) {
-            throw new Violation("durability: " + node + " applies " + entry
-                    + " which is on the disks of no majority of " + possible(entry.index()));
+            throw new Violation("durability: " + node + " applies " + entry + ", which is not durable on a majority of "
+                    + possible(entry.index()));
         }
         committed.add(new Committed(entry, nodeTerm));
         if (entry.kind() == EntryKind.CONFIGURATION) {
@@ -227,7 +228,7 @@ final class SimOracle {
                 || index > committed.size()
                 || (index > 0 && committed.get((int) index - 1).entry.term() != term)) {
             throw new Violation("linearizable read: " + node + " serves a state of term " + term + " at " + index
-                    + " that is not the group's");
+                    + " that is not in the committed history");
         }
         acknowledgedIndex = Math.max(acknowledgedIndex, index);
     }
@@ -241,7 +242,8 @@ final class SimOracle {
 
     void readPoint(String node, long floor, long index) {
         if (index < floor) {
-            throw new Violation("linearizable read: " + node + " reads at " + index + " what was complete at " + floor);
+            throw new Violation("linearizable read: " + node + " reads at index " + index + ", but index " + floor
+                    + " was already acknowledged or read");
         }
     }
 

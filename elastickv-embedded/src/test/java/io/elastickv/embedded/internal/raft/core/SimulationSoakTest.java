@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The simulation of {@link SimulationTest} for long, on all processors. */
+/** Runs the simulation of {@link SimulationTest} with many more seeds, on all processors. */
 class SimulationSoakTest {
 
     private static final long SEEDS = Long.getLong("sim.soak", 120_000);
@@ -18,7 +18,7 @@ class SimulationSoakTest {
 
     @Test
     @Tag("soak")
-    void raftHoldsItsPromisesForLong() throws InterruptedException {
+    void raftIsSafeAndLiveOverManySeeds() throws InterruptedException {
         AtomicLong next = new AtomicLong(FIRST);
         AtomicLong acknowledged = new AtomicLong();
         AtomicReference<@Nullable AssertionError> failed = new AtomicReference<>();

@@ -6,8 +6,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Many seeds of {@link SimCluster}. A failing seed says how to run it alone: {@code -Dsim.seed=N}.
- * {@code -Dsim.seeds=N} runs more of them, {@code -Dsim.first=N} others.
+ * Runs many seeds of {@link SimCluster}. {@code -Dsim.seed=N} replays one seed, {@code -Dsim.seeds=N} sets the number
+ * of seeds, and {@code -Dsim.first=N} sets the first seed.
  */
 @Tag("simulation")
 @Tag("slow")
@@ -17,7 +17,7 @@ class SimulationTest {
     private static final long FIRST = Long.getLong("sim.first", 1);
 
     @Test
-    void raftHoldsItsPromisesUnderFaults() {
+    void raftIsSafeAndLiveUnderFaults() {
         run(SimMutation.NONE);
     }
 
@@ -76,11 +76,11 @@ class SimulationTest {
                 "%d seeds: %d events, %d writes acknowledged, %d reads served, %d leaders, %d log reads%n",
                 seeds, events, acknowledged, reads, leaders, logReads);
         System.out.printf(
-                "%d changes of members, %d snapshots installed, %d nodes wiped, %d memories and %d states lost%n",
+                "%d changes of members, %d snapshots installed, %d nodes wiped, %d log ends and %d states lost%n",
                 changes, snapshots, wiped, memories, states);
         System.out.printf(
                 "%.0f seeds/s, %.0f simulated seconds per second%n", seeds / seconds, simulatedNanos / 1e9 / seconds);
-        // The faults must leave something to check.
+        // The run is only meaningful if the cluster made progress despite the faults.
         assertThat(acknowledged).isGreaterThan(seeds * 20);
         assertThat(reads).isGreaterThan(seeds * 10);
         assertThat(leaders).isGreaterThan(seeds);
@@ -92,7 +92,7 @@ class SimulationTest {
             assertThat(memories).isPositive();
             assertThat(states).isPositive();
             if (mutation.idles()) {
-                assertThat(quiescent).as("faults that met a quiescent group").isGreaterThan(seeds);
+                assertThat(quiescent).as("faults that hit a quiescent group").isGreaterThan(seeds);
             }
         }
     }

@@ -11,15 +11,17 @@ class CommitDelayTest {
     private final CommitDelay delay = new CommitDelay();
 
     @Test
-    void onlyUnderLoadAndAsLongAsASyncAtMost() {
+    void theDelayAppliesOnlyUnderLoadAndLastsAtMostOneSync() {
         assertThat(delay.nanos(7, SYNC_NANOS)).isZero();
         assertThat(delay.nanos(8, SYNC_NANOS)).isEqualTo(SYNC_NANOS);
         assertThat(delay.nanos(8, 10_000_000)).isEqualTo(600_000);
-        assertThat(delay.nanos(8, 20_000)).as("too short for a timer").isZero();
+        assertThat(delay.nanos(8, 20_000))
+                .as("a delay that is too short for a timer")
+                .isZero();
     }
 
     @Test
-    void whereNothingComesItIsRarelyTried() {
+    void aDelayThatCollectsNothingIsRarelyRetried() {
         int delayed = 0;
         for (int frame = 0; frame < 1000; frame++) {
             if (delay.nanos(100, SYNC_NANOS) > 0) {
@@ -31,7 +33,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void whereMoreComesItIsDoneForEachFrame() {
+    void aDelayThatCollectsBatchesAppliesToEveryFrame() {
         for (int frame = 0; frame < 500; frame++) {
             if (delay.nanos(100, SYNC_NANOS) > 0) {
                 delay.ended(false);

@@ -23,21 +23,24 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** The thread that submits a batch writes it, too, where that is quick; otherwise the log's own thread does. */
+/**
+ * Checks that the submitting thread writes a batch itself if the write is quick, and that the log's writer thread
+ * writes all other batches.
+ */
 @QuietLog
 class CommitHereTest {
 
     private static final String WRITER = "elastickv-here-log-writer";
     private static final int SEGMENT_BYTES = 1 << 20;
 
-    /** Moves only when a test says so: a frame takes as long as its sync is made to take. */
+    /** Advances only when a test advances it, so the test controls how long each sync appears to take. */
     private final AtomicLong clock = new AtomicLong();
 
     private final FaultyFiles files = new FaultyFiles();
     private boolean starved;
 
-    /** On which thread a batch was completed; fails if it was not. */
-    private static final class Told implements LogBatch.Completion {
+    /** Records the thread on which a batch became durable. {@link #thread()} fails if the batch failed. */
+    private static final class RecordingCompletion implements LogBatch.Completion {
 
         private final Completions.Future future = new Completions.Future();
         private volatile String thread = "";
@@ -75,7 +78,7 @@ class CommitHereTest {
         return Thread.currentThread().getName();
     }
 
-    /** Until then it has the role to itself. */
+    /** Waits until the writer thread is idle. No other thread can write before that. */
     private static void awaitWriterAsleep() {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(20))
@@ -84,32 +87,34 @@ class CommitHereTest {
                                 thread.getName().equals(WRITER) && thread.getState() == Thread.State.WAITING));
     }
 
-    /** Submits the batch, has it written and says by whom. */
-    private String writerOf(NodeLog log, Told told, LogBatch batch) {
+    /** Submits the batch, waits until it is durable, and returns the name of the thread that wrote it. */
+    private String writerOf(NodeLog log, RecordingCompletion notified, LogBatch batch) {
         awaitWriterAsleep();
         log.submitQuietly(batch);
         boolean wasHere = log.commitHere(starved);
-        assertThat(told.thread()).isEqualTo(wasHere ? here() : WRITER);
-        return told.thread();
+        assertThat(notified.thread()).isEqualTo(wasHere ? here() : WRITER);
+        return notified.thread();
     }
 
     private String writerOf(NodeLog log, LogEntry... entries) {
-        Told told = new Told();
-        LogBatch batch = new LogBatch(told);
+        RecordingCompletion notified = new RecordingCompletion();
+        LogBatch batch = new LogBatch(notified);
         for (LogEntry entry : entries) {
             batch.add(1, entry);
         }
-        return writerOf(log, told, batch);
+        return writerOf(log, notified, batch);
     }
 
     @Test
-    void aLoneBatchIsWrittenByWhoSubmittedIt() {
+    void aLoneBatchIsWrittenByTheSubmittingThread() {
         try (NodeLog log = NodeLog.open(options())) {
             for (int i = 1; i <= 100; i++) {
                 assertThat(writerOf(log, entry(i, 100))).isEqualTo(here());
                 assertThat(log.group(1).lastIndex()).isEqualTo(i);
             }
-            assertThat(log.commitHere(false)).as("nothing waits").isFalse();
+            assertThat(log.commitHere(false))
+                    .as("a commit without a pending batch")
+                    .isFalse();
             assertThat(log.stats().frames()).isEqualTo(100);
         }
         try (NodeLog log = NodeLog.open(options())) {
@@ -118,17 +123,23 @@ class CommitHereTest {
     }
 
     @Test
-    void whatTakesLongerIsWrittenByTheLogsOwnThread() {
+    void expensiveBatchesAreWrittenByTheWriterThread() {
         try (NodeLog log = NodeLog.open(options())) {
             LogEntry[] many = new LogEntry[100];
             for (int i = 0; i < many.length; i++) {
                 many[i] = entry(i + 1, 1);
             }
-            assertThat(writerOf(log, many)).as("many records").isEqualTo(WRITER);
-            assertThat(writerOf(log, entry(101, 100_000))).as("many bytes").isEqualTo(WRITER);
-            Told told = new Told();
-            LogBatch base = new LogBatch(told).addBase(1, 50, 1);
-            assertThat(writerOf(log, told, base)).as("what may free segments").isEqualTo(WRITER);
+            assertThat(writerOf(log, many))
+                    .as("the writer of a batch with many records")
+                    .isEqualTo(WRITER);
+            assertThat(writerOf(log, entry(101, 100_000)))
+                    .as("the writer of a large batch")
+                    .isEqualTo(WRITER);
+            RecordingCompletion notified = new RecordingCompletion();
+            LogBatch base = new LogBatch(notified).addBase(1, 50, 1);
+            assertThat(writerOf(log, notified, base))
+                    .as("the writer of a batch that may free segments")
+                    .isEqualTo(WRITER);
             assertThat(writerOf(log, entry(102, 1))).isEqualTo(here());
         }
     }
@@ -146,7 +157,9 @@ class CommitHereTest {
                 assertThat(writerOf(log, entry(i, 1))).isEqualTo(here());
             }
             syncMillis.set(200);
-            assertThat(writerOf(log, entry(111, 1))).as("nobody knows yet").isEqualTo(here());
+            assertThat(writerOf(log, entry(111, 1)))
+                    .as("the writer of the first slow batch")
+                    .isEqualTo(here());
             assertThat(writerOf(log, entry(112, 1))).isEqualTo(WRITER);
         }
     }
@@ -176,20 +189,26 @@ class CommitHereTest {
                     preparedHere.incrementAndGet();
                 }
             }
-            assertThat(log.sizeBytes()).as("several segments").isGreaterThan(4 * SEGMENT_BYTES);
-            assertThat(byOthers).as("each segment in four steps").isBetween(15, 30);
+            assertThat(log.sizeBytes())
+                    .as("the size of a log with several segments")
+                    .isGreaterThan(4 * SEGMENT_BYTES);
+            assertThat(byOthers)
+                    .as("batches left to the writer thread, about four per segment")
+                    .isBetween(15, 30);
         }
         assertThat(preparedHere).hasValue(0);
     }
 
     @Test
-    void aDiskThatStallsHoldsUpNobodyTwice() {
+    void aStallingDiskBlocksASubmittingThreadOnlyOnce() {
         AtomicLong syncMillis = new AtomicLong();
         files.beforeForce(() -> clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(syncMillis.get())));
         try (NodeLog log = NodeLog.open(options())) {
             assertThat(writerOf(log, entry(1, 1))).isEqualTo(here());
             syncMillis.set(100);
-            assertThat(writerOf(log, entry(2, 1))).as("nobody knows yet").isEqualTo(here());
+            assertThat(writerOf(log, entry(2, 1)))
+                    .as("the writer of the first slow batch")
+                    .isEqualTo(here());
             for (int i = 3; i <= 30; i++) {
                 assertThat(writerOf(log, entry(i, 1))).isEqualTo(WRITER);
             }
@@ -200,7 +219,9 @@ class CommitHereTest {
                 byOthers++;
                 assertThat(byOthers).isLessThan(20);
             }
-            assertThat(byOthers).as("until the disk has proved quick again").isPositive();
+            assertThat(byOthers)
+                    .as("batches left to the writer thread until the disk is fast again")
+                    .isPositive();
         }
     }
 
@@ -208,13 +229,13 @@ class CommitHereTest {
     void anInterruptedThreadWritesNothingItself() {
         try (NodeLog log = NodeLog.open(options())) {
             awaitWriterAsleep();
-            Told told = new Told();
-            log.submitQuietly(new LogBatch(told).add(1, entry(1, 1)));
+            RecordingCompletion notified = new RecordingCompletion();
+            log.submitQuietly(new LogBatch(notified).add(1, entry(1, 1)));
             Thread.currentThread().interrupt();
             boolean wasHere = log.commitHere(false);
             assertThat(Thread.interrupted()).isTrue();
             assertThat(wasHere).isFalse();
-            assertThat(told.thread()).isEqualTo(WRITER);
+            assertThat(notified.thread()).isEqualTo(WRITER);
         }
     }
 
@@ -225,10 +246,12 @@ class CommitHereTest {
             files.failAt(0, () -> {
                 throw new OutOfMemoryError("Java heap space");
             });
-            assertThat(writerOf(log, entry(1, 1))).as("the write had no memory").isEqualTo(WRITER);
+            assertThat(writerOf(log, entry(1, 1)))
+                    .as("the writer after an OutOfMemoryError")
+                    .isEqualTo(WRITER);
 
             List<String> threads = new ArrayList<>();
-            Told last = new Told();
+            RecordingCompletion last = new RecordingCompletion();
             LogBatch.Completion withoutMemoryAtFirst = new LogBatch.Completion() {
                 @Override
                 public void durable() {
@@ -244,13 +267,15 @@ class CommitHereTest {
                 }
             };
             awaitWriterAsleep();
-            Told first = new Told();
+            RecordingCompletion first = new RecordingCompletion();
             log.submitQuietly(new LogBatch(first).add(1, entry(2, 1)));
             log.submitQuietly(new LogBatch(withoutMemoryAtFirst).add(1, entry(3, 1)));
             log.submitQuietly(new LogBatch(last).add(1, entry(4, 1)));
             assertThat(log.commitHere(false)).isFalse();
             assertThat(last.thread()).isEqualTo(WRITER);
-            assertThat(first.thread()).as("told once, before").isEqualTo(here());
+            assertThat(first.thread())
+                    .as("the thread that completed the batch before the error")
+                    .isEqualTo(here());
             assertThat(threads).containsExactly(here(), WRITER, WRITER);
             assertThat(log.isPoisoned()).isFalse();
             assertThat(log.group(1).lastIndex()).isEqualTo(4);
@@ -314,24 +339,24 @@ class CommitHereTest {
     }
 
     /**
-     * Nobody submits anything more before all of a round is durable, so a batch that is left lying is never written by
-     * accident.
+     * In each iteration, all threads wait until their batches are durable before any thread submits again. A later
+     * submission therefore cannot hide a batch that was left unwritten.
      */
     @Test
-    void threadsThatMeetWriteOneAtATimeAndLeaveNothing() throws Exception {
+    void concurrentThreadsWriteOneAtATimeAndLeaveNoBatchUnwritten() throws Exception {
         int threads = 3;
         int rounds = 1500;
         long seed = new Random().nextLong();
         AtomicReference<Throwable> failure = new AtomicReference<>();
         AtomicInteger writing = new AtomicInteger();
         AtomicInteger here = new AtomicInteger();
-        Random syncs = new Random(seed); // of who writes, one at a time
+        Random syncs = new Random(seed); // Used by one writing thread at a time.
         try (NodeLog log = NodeLog.open(options())) {
             files.beforeForce(() -> {
                 if (writing.incrementAndGet() != 1) {
                     failure.compareAndSet(null, new AssertionError("two threads write"));
                 }
-                // A slow one now and then, with the rest that follows it.
+                // An occasional slow sync suspends direct writes for a while.
                 clock.addAndGet(syncs.nextInt(400) == 0 ? 6_000_000 : 500_000);
                 pause(syncs.nextInt(300));
                 writing.decrementAndGet();
@@ -349,7 +374,7 @@ class CommitHereTest {
                             Completions.Future future = new Completions.Future();
                             LogBatch batch = new LogBatch(future).add(group, entry(round, random.nextInt(1000)));
                             if (group == 0 && random.nextBoolean()) {
-                                log.submit(batch); // as those do that are no event loops
+                                log.submit(batch); // As threads other than event loops do.
                             } else {
                                 log.submitQuietly(batch);
                                 pause(random.nextInt(100));
@@ -373,7 +398,9 @@ class CommitHereTest {
                 assertThat(loop.isAlive()).as("seed " + seed).isFalse();
             }
             assertThat(failure.get()).as("seed " + seed).isNull();
-            assertThat(here).as("written by those who submitted").hasValueBetween(rounds / 10, threads * rounds);
+            assertThat(here)
+                    .as("batches written by the submitting thread")
+                    .hasValueBetween(rounds / 10, threads * rounds);
             assertThat(log.stats().batches()).isEqualTo((long) threads * rounds);
         }
         files.beforeForce(() -> {});
@@ -386,7 +413,7 @@ class CommitHereTest {
     }
 
     @Test
-    void committingBesideClosingAnswersEveryBatch() throws Exception {
+    void committingDuringCloseCompletesEveryBatch() throws Exception {
         long seed = new Random().nextLong();
         for (int round = 0; round < 100; round++) {
             Random random = new Random(seed + round);
@@ -413,7 +440,9 @@ class CommitHereTest {
             boolean durable = true;
             for (Completions.Future future : futures) {
                 boolean next = future.awaitDurable();
-                assertThat(next && !durable).as("durable after one that is not").isFalse();
+                assertThat(next && !durable)
+                        .as("a durable batch follows a failed batch")
+                        .isFalse();
                 durable = next;
             }
             assertThat(futures.subList(0, beforeClosing))
@@ -422,7 +451,7 @@ class CommitHereTest {
         }
     }
 
-    /** Too short for a timer; lets the threads meet at any point of what they do. */
+    /** Spins for less time than a timer could wait, so that the threads interleave at arbitrary points. */
     private static void pause(int spins) {
         for (int i = 0; i < spins; i++) {
             Thread.onSpinWait();

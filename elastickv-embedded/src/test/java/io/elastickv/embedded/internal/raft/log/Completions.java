@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.raft.log;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Completions of batches as futures. */
+/** Adapts the completions of log batches to futures. */
 final class Completions {
 
     static final LogBatch.Completion IGNORE = new Future();
@@ -26,7 +26,7 @@ final class Completions {
             }
         }
 
-        /** Whether it became durable; waits for the answer. */
+        /** Waits for the outcome, and returns whether the batch became durable. */
         boolean awaitDurable() {
             try {
                 get(20, TimeUnit.SECONDS);
@@ -34,12 +34,12 @@ final class Completions {
             } catch (java.util.concurrent.ExecutionException e) {
                 return false;
             } catch (InterruptedException | java.util.concurrent.TimeoutException e) {
-                throw new AssertionError("no answer", e);
+                throw new AssertionError("the batch was not completed within 20 seconds", e);
             }
         }
     }
 
-    /** Submits a step that only concerns {@code log}. */
+    /** Applies {@code step} to the model, and submits it to {@code log} as one batch. */
     static Future submit(NodeLog log, Model model, Model.Step step) {
         Future future = new Future();
         LogBatch batch = new LogBatch(future);

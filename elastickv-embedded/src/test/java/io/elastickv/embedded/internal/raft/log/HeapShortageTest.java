@@ -13,7 +13,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** The heap is full for a moment: the log waits, and what it was given becomes durable all the same. */
+/** Checks that the log waits while the heap is briefly full, and that the submitted batches still become durable. */
 @QuietLog
 class HeapShortageTest {
 
@@ -52,7 +52,7 @@ class HeapShortageTest {
                     all = future.awaitDurable();
                 }
                 if (log.isPoisoned()) {
-                    continue; // a sync: that it has failed there may have been no memory to say
+                    continue; // The error hit a sync, and may have hidden a real failure of that sync.
                 }
                 assertThat(all).as(context).isTrue();
                 assertThat(model.difference(log)).as(context).isNull();
@@ -66,13 +66,13 @@ class HeapShortageTest {
     }
 
     @Test
-    void newsThatCouldNotBeTakenAreToldAgain() {
-        AtomicInteger told = new AtomicInteger();
+    void aCompletionThatRunsOutOfMemoryIsCalledAgain() {
+        AtomicInteger notified = new AtomicInteger();
         try (NodeLog log = NodeLog.open(options(new FaultyFiles()))) {
             log.submit(new LogBatch(new LogBatch.Completion() {
                         @Override
                         public void durable() {
-                            if (told.incrementAndGet() < 3) {
+                            if (notified.incrementAndGet() < 3) {
                                 throw full();
                             }
                         }
@@ -84,7 +84,7 @@ class HeapShortageTest {
                     })
                     .add(1, new LogEntry(1, 1, EntryKind.COMMAND, new byte[10])));
             log.step();
-            assertThat(told).hasValue(3);
+            assertThat(notified).hasValue(3);
             assertThat(log.isPoisoned()).isFalse();
         }
     }

@@ -111,7 +111,7 @@ class LogCompactionTest {
     }
 
     @Test
-    void whatOnlyFreedSegmentsSaidIsCarriedOver() {
+    void stateRecordedOnlyInFreedSegmentsIsCarriedOver() {
         FaultyFiles files = new FaultyFiles();
         Model model = new Model();
         NodeLog log = NodeLog.open(options(files));
@@ -138,7 +138,7 @@ class LogCompactionTest {
     }
 
     @Test
-    void aRemovedGroupStartsAnew() {
+    void aRemovedGroupStartsEmpty() {
         FaultyFiles files = new FaultyFiles();
         Model model = new Model();
         try (NodeLog log = NodeLog.open(options(files))) {
@@ -269,9 +269,9 @@ class LogCompactionTest {
             Model acknowledged = new Model();
             Model submitted = new Model();
             int recordsPerFrame = 3 + random.nextInt(20);
-            for (int life = 0; life < 12; life++) {
-                String context = "seed " + seed + ", life " + life;
-                files.crashAt(random.nextInt(life % 3 > 0 ? 16 : 80), random);
+            for (int restart = 0; restart < 12; restart++) {
+                String context = "seed " + seed + ", restart " + restart;
+                files.crashAt(random.nextInt(restart % 3 > 0 ? 16 : 80), random);
                 NodeLog log = null;
                 try {
                     log = NodeLog.open(options(files));
@@ -323,7 +323,7 @@ class LogCompactionTest {
     }
 
     @Test
-    void onlySoManySparesAreKept() {
+    void theNumberOfSpareSegmentsIsLimited() {
         for (int limit = 0; limit <= 3; limit++) {
             FaultyFiles files = new FaultyFiles();
             Model model = new Model();
@@ -394,7 +394,7 @@ class LogCompactionTest {
     }
 
     @Test
-    void aReadOfWhatIsFreedMeanwhileEndsCleanlyNeverWrong() throws Exception {
+    void aReadOfConcurrentlyFreedEntriesNeverReturnsWrongData() throws Exception {
         FaultyFiles files = new FaultyFiles();
         NodeLogOptions threaded = NodeLogOptions.of(DIRECTORY, "n1")
                 .withFiles(files)
@@ -454,7 +454,7 @@ class LogCompactionTest {
 
     /** The segment is freed and recycled after the reader has located its entries, but before the reader reads them. */
     @Test
-    void aReadPlannedBeforeItsSegmentWasWrittenAgainIsGone() {
+    void aReadWhoseSegmentWasRecycledReportsTheEntriesAsGone() {
         FaultyFiles files = new FaultyFiles();
         try (NodeLog log = NodeLog.open(options(files))) {
             Model model = new Model();
@@ -560,7 +560,7 @@ class LogCompactionTest {
     }
 
     @Test
-    void basesThatNoCorrectHostAsksForPoisonTheLog() {
+    void invalidBasesPoisonTheLog() {
         List<Model.Step> wrong = List.of(
                 new Model.Step().base(1, 5, 2), // Conflicts with the term of a committed entry.
                 new Model.Step().base(1, 8, 1).base(1, 8, 2),
@@ -607,7 +607,7 @@ class LogCompactionTest {
     }
 
     @Test
-    void openingAgainAndAgainTakesNoRoom() {
+    void repeatedOpeningUsesNoExtraSpace() {
         FaultyFiles files = new FaultyFiles();
         Model model = new Model();
         try (NodeLog log = NodeLog.open(options(files))) {

@@ -18,19 +18,22 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Disks that fail and power that is cut: what was acknowledged is there afterwards, and nothing that never was. */
+/**
+ * Injects disk failures and power cuts. Afterwards, the log must contain every acknowledged batch, and no data that was
+ * never submitted.
+ */
 @QuietLog
 class LogFaultTest {
 
     private static final Path DIRECTORY = Path.of("log");
 
     /**
-     * How often the random tests run; more in a soak. Each failure names its seed, and a log that is stepped repeats
-     * it.
+     * The number of repetitions of the random tests, which a soak run raises. Each failure prints its seed, and the
+     * same seed reproduces the failure on a stepped log.
      */
     private static final int ROUNDS = Integer.getInteger("log.rounds", 1);
 
-    /** A log and what was asked of it: the model after each batch, and how many batches were acknowledged. */
+    /** The history of one log: the model after each batch, and the number of acknowledged batches. */
     private static final class Run {
         final List<Model> states = new ArrayList<>(List.of(new Model()));
         final List<Completions.Future> futures = new ArrayList<>();
@@ -40,7 +43,7 @@ class LogFaultTest {
             return states.get(states.size() - 1);
         }
 
-        /** Submits batches, some of them together, until {@code batches} are done or one fails. */
+        /** Submits batches, some of them together, until {@code batches} batches are durable or a batch fails. */
         void write(NodeLog log, int batches, Random random) {
             int done = 0;
             while (done < batches) {
@@ -67,19 +70,19 @@ class LogFaultTest {
             }
         }
 
-        /** The log shows one of the states from the acknowledged to the last; goes on from it. */
+        /** Checks that the log matches the last acknowledged state or a later state, and continues from that state. */
         void check(NodeLog log, String context) {
             List<String> differences = new ArrayList<>();
             for (int i = states.size() - 1; i >= acknowledged; i--) {
                 String difference = states.get(i).difference(log);
                 if (difference == null) {
                     states.subList(i + 1, states.size()).clear();
-                    acknowledged = i; // shown, so it must last
+                    acknowledged = i; // A state that recovery has exposed must be durable.
                     return;
                 }
                 differences.add(difference);
             }
-            fail(context + ": none of the states from " + acknowledged + " on: " + differences);
+            fail(context + ": the log matches no state from batch " + acknowledged + " on: " + differences);
         }
     }
 
@@ -113,7 +116,7 @@ class LogFaultTest {
                     return;
                 }
                 cuts++;
-                // Again and again, also within recovery and right after it.
+                // Cut the power repeatedly, also during recovery and right after it.
                 for (int again = 0; again < 4; again++) {
                     files = files.afterPowerCut(unsynced, random);
                     files.crashAt(random.nextInt(again == 3 ? 40 : 12), random);
@@ -132,7 +135,7 @@ class LogFaultTest {
         }
     }
 
-    /** Opens, checks and writes until the power is cut, or all is done. */
+    /** Opens the log, checks it, and writes until the power is cut or all batches are written. */
     private static void cut(FaultyFiles files, Run run, int batches, Random random, String context) {
         NodeLog log;
         try {
@@ -152,7 +155,7 @@ class LogFaultTest {
     }
 
     @Test
-    void aProcessKilledAtAnyOperationLosesNothingThatItWasTold() {
+    void aProcessKilledAtAnyOperationLosesNothingAcknowledged() {
         for (Durability durability : Durability.values()) {
             long base = new Random().nextLong();
             for (int operation = 0; ; operation++) {
@@ -176,7 +179,7 @@ class LogFaultTest {
                     throw new AssertionError(context, e);
                 }
                 if (durability == Durability.FSYNC) {
-                    // What the restarted process showed must outlast the next power cut.
+                    // The state that the restarted process exposed must survive the next power cut.
                     files = files.afterPowerCut(Unsynced.LOST, random);
                     try (NodeLog log = NodeLog.open(options(files))) {
                         run.check(log, context);
@@ -197,17 +200,17 @@ class LogFaultTest {
             Run run = new Run();
             boolean failed = false;
             try (NodeLog log = NodeLog.open(options(files))) {
-                List<Throwable> told = new ArrayList<>();
-                log.onFailure(told::add);
+                List<Throwable> notified = new ArrayList<>();
+                log.onFailure(notified::add);
                 run.write(log, 12, random);
                 failed = log.isPoisoned();
-                assertThat(told).as(context).hasSize(failed ? 1 : 0);
+                assertThat(notified).as(context).hasSize(failed ? 1 : 0);
                 if (failed) {
-                    log.onFailure(told::add);
-                    assertThat(told).as(context).hasSize(2).containsOnly(log.failure());
+                    log.onFailure(notified::add);
+                    assertThat(notified).as(context).hasSize(2).containsOnly(log.failure());
                     assertThat(log.failure()).as(context).isInstanceOf(LogIoException.class);
                     long frames = log.stats().frames();
-                    // The disk works again, but nobody knows what is on it.
+                    // The disk works again, but its contents are unknown, so the log must keep failing.
                     Completions.Future late =
                             Completions.submit(log, run.last().copy(), new Model.Step().hardState(0, 10_000, null));
                     log.step();
@@ -217,7 +220,7 @@ class LogFaultTest {
                     assertThatThrownBy(() -> log.group(0).readNow(1, 1, 1, 1)).isInstanceOf(LogIoException.class);
                 }
             } catch (LogIoException e) {
-                failed = true; // in open
+                failed = true; // The log failed to open.
             }
             if (!failed && files.operations() <= operation) {
                 assertThat(operation).isGreaterThan(30);
@@ -230,7 +233,7 @@ class LogFaultTest {
                 rest.acknowledged = run.acknowledged;
                 try (NodeLog log = NodeLog.open(options(left))) {
                     rest.check(log, context);
-                    // What was shown must last, also where the failed sync made the system forget to write it.
+                    // The exposed state must be durable, even if the kernel dropped dirty pages after the failed sync.
                     lasts(left, rest, context);
                     rest.write(log, 5, random);
                     assertThat(rest.acknowledged).as(context).isEqualTo(rest.states.size() - 1);
@@ -240,7 +243,7 @@ class LogFaultTest {
         }
     }
 
-    /** After a power cut now, the log shows the last state. */
+    /** Checks that the log would still match the last state after an immediate power cut. */
     private static void lasts(FaultyFiles files, Run run, String context) {
         FaultyFiles left = files.afterPowerCut(Unsynced.LOST, new Random(0));
         try (NodeLog log = NodeLog.open(options(left))) {
@@ -309,11 +312,11 @@ class LogFaultTest {
         NodeLogOptions threaded = NodeLogOptions.of(DIRECTORY, "n1").withFiles(files);
         try (NodeLog log = NodeLog.open(threaded)) {
             CountDownLatch syncing = new CountDownLatch(1);
-            CountDownLatch goOn = new CountDownLatch(1);
+            CountDownLatch proceed = new CountDownLatch(1);
             files.beforeForce(() -> {
                 syncing.countDown();
                 try {
-                    assertThat(goOn.await(10, TimeUnit.SECONDS)).isTrue();
+                    assertThat(proceed.await(10, TimeUnit.SECONDS)).isTrue();
                 } catch (InterruptedException e) {
                     throw new AssertionError(e);
                 }
@@ -326,7 +329,7 @@ class LogFaultTest {
                 futures.add(Completions.submit(log, model, new Model.Step().hardState(i % 3, i, null)));
             }
             files.failAt(0, () -> new AccessDeniedException("log"));
-            goOn.countDown();
+            proceed.countDown();
             for (Completions.Future future : futures) {
                 assertThat(future.awaitDurable()).isFalse();
             }
@@ -336,7 +339,7 @@ class LogFaultTest {
     }
 
     @Test
-    void whatNoCorrectCoreAsksForPoisonsTheLog() {
+    void invalidBatchesPoisonTheLog() {
         List<Model.Step> steps = List.of(
                 new Model.Step().hardState(0, 4, "a"),
                 new Model.Step().hardState(0, 5, "b"),
@@ -345,13 +348,13 @@ class LogFaultTest {
             assertRefused(wrong);
         }
         LogBatchMaker[] wrongBatches = {
-            batch -> batch.add(0, entry(12, 5)), // a gap
+            batch -> batch.add(0, entry(12, 5)), // Leaves a gap.
             batch -> batch.add(0, entry(0, 5)),
-            batch -> batch.add(0, entry(3, 5)), // committed
-            batch -> batch.add(0, entry(11, 2)), // the term falls
+            batch -> batch.add(0, entry(3, 5)), // Replaces a committed entry.
+            batch -> batch.add(0, entry(11, 2)), // Lowers the term.
             batch -> batch.add(0, entry(7, 2)),
-            batch -> batch.add(1, entry(1, 1)).add(1, entry(3, 1)), // within the batch
-            batch -> batch.addCommit(0, 11), // of an entry that is still to come, and may replace the last
+            batch -> batch.add(1, entry(1, 1)).add(1, entry(3, 1)), // Leaves a gap within the batch.
+            batch -> batch.addCommit(0, 11), // Commits a future entry, which may replace the last entry.
             batch -> batch.addCommit(0, 11).add(0, entry(10, 4)).add(0, entry(11, 4)),
         };
         for (LogBatchMaker wrong : wrongBatches) {
@@ -392,7 +395,9 @@ class LogFaultTest {
         return NodeLog.open(options(files.afterKill()));
     }
 
-    /** Group 0 has term 5, a vote for a, ten entries of term 3, five of them committed. */
+    /**
+     * Opens a log in which group 0 has term 5, a vote for "a", and ten entries of term 3. Five entries are committed.
+     */
     private static NodeLog prepared(FaultyFiles files, Model model) {
         NodeLog log = NodeLog.open(options(files));
         Model.Step step = new Model.Step().hardState(0, 5, "a");

@@ -19,7 +19,10 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** {@link Durability#MEMORY}: entries may be forgotten, and then it is known; votes never are. */
+/**
+ * Tests {@link Durability#MEMORY}. The log may lose entries, but must detect that possibility. It must never lose a
+ * vote.
+ */
 @QuietLog
 class LogMemoryTest {
 
@@ -42,7 +45,7 @@ class LogMemoryTest {
         assertThat(future.awaitDurable()).isTrue();
     }
 
-    /** The model after each batch, and the newest that was promised to outlast the operating system. */
+    /** The model after each batch, and the newest state that must survive a crash of the operating system. */
     private static final class Run {
         final List<Model> states = new ArrayList<>(List.of(new Model()));
         int synced;
@@ -78,12 +81,12 @@ class LogMemoryTest {
                 if (difference == null) {
                     states.subList(i + 1, states.size()).clear();
                     acknowledged = i;
-                    synced = i; // shown, so it must last
+                    synced = i; // A state that recovery has exposed must be durable.
                     return;
                 }
                 differences.add(difference);
             }
-            fail(context + ": none of the states from " + from + " on: " + differences);
+            fail(context + ": the log matches no state from batch " + from + " on: " + differences);
         }
     }
 
@@ -126,13 +129,13 @@ class LogMemoryTest {
 
     private enum Used {
         NEVER_OPENED,
-        /** The power was cut while it was open. */
+        /** The power was cut while the log was open. */
         CUT,
-        /** Or while it was being closed. */
+        /** The log was closed, or the power was cut during the close. */
         CLOSED
     }
 
-    /** Opens, checks and writes until the power is cut or all is done; then closes. */
+    /** Opens the log, checks it, writes until the power is cut or all batches are written, and closes the log. */
     private static Used use(
             FaultyFiles files, String boot, Run run, int batches, Random random, boolean lost, String context) {
         NodeLog log;
@@ -211,7 +214,9 @@ class LogMemoryTest {
         write(log, model, new Model.Step().base(1, 40, 1));
         assertThat(syncs.get()).isEqualTo(atStart);
         write(log, model, new Model.Step().hardState(1, 2, "n2"));
-        assertThat(syncs.get()).as("what was before it first").isEqualTo(atStart + 2);
+        assertThat(syncs.get())
+                .as("a vote needs one sync for the earlier entries and one for itself")
+                .isEqualTo(atStart + 2);
         write(log, model, new Model.Step().hardState(1, 3, "n2"));
         assertThat(syncs.get()).isEqualTo(atStart + 3);
         write(log, model, new Model.Step().removed(2));
@@ -219,7 +224,7 @@ class LogMemoryTest {
     }
 
     @Test
-    void closedInGoodOrderNothingIsLost() {
+    void aCleanCloseLosesNothing() {
         FaultyFiles files = new FaultyFiles();
         Model model = new Model();
         try (NodeLog log = NodeLog.open(options(files, "a"))) {
@@ -247,9 +252,9 @@ class LogMemoryTest {
         assertThat(log.group(1).memoryLost()).isTrue();
         assertThat(log.group(2).memoryLost()).isTrue();
         assertThat(log.group(3).memoryLost())
-                .as("of whom nothing was ever durable")
+                .as("the loss flag of a group that never stored anything")
                 .isFalse();
-        // Killed, closed, with fsync, and with the segment freed that says so: it stays.
+        // The loss stays recorded after a kill, a clean close, a switch to fsync, and the freeing of its segment.
         files = files.afterKill();
         log = NodeLog.open(options(files, "b"));
         assertThat(log.group(1).memoryLost()).isTrue();
@@ -279,7 +284,7 @@ class LogMemoryTest {
     }
 
     @Test
-    void anUnknownRunOfTheSystemCountsAsAnother() {
+    void anUnknownBootIdCountsAsAReboot() {
         for (List<String> boots : List.of(List.of("", ""), List.of("a", ""), List.of("", "a"), List.of("a", "b"))) {
             FaultyFiles files = new FaultyFiles();
             NodeLog log = NodeLog.open(options(files, boots.get(0)));
@@ -300,7 +305,7 @@ class LogMemoryTest {
     }
 
     @Test
-    void openedWithFsyncItLastsFromThenOn() {
+    void reopeningWithFsyncMakesTheWholeLogDurable() {
         FaultyFiles files = new FaultyFiles();
         Model model = new Model();
         NodeLog log = NodeLog.open(options(files, "a"));
@@ -319,7 +324,7 @@ class LogMemoryTest {
         }
     }
 
-    /** Damage must not pass for memory that was lost: then a vote would be forgotten. */
+    /** Recovery must not mistake corruption for the loss of unsynced data, because the log could then forget a vote. */
     @Test
     void aFlippedBitNeverForgetsAVote() {
         FaultyFiles files = new FaultyFiles();
@@ -355,9 +360,9 @@ class LogMemoryTest {
         assertThat(refused).isGreaterThan(500);
     }
 
-    /** A hole, and behind it frames that count for nothing: they must never come back. */
+    /** Recovery discards the frames after a gap in the log. Later restarts must not restore those frames. */
     @Test
-    void whatIsBehindAHoleNeverComesBack() {
+    void framesAfterAGapAreNeverRestored() {
         FaultyFiles files = new FaultyFiles();
         Model model = new Model();
         NodeLog log = NodeLog.open(options(files, "a").withSegmentBytes(1 << 20));
@@ -373,7 +378,7 @@ class LogMemoryTest {
         content[hole + 60] ^= 1;
         FaultyFiles left = files.afterPowerCut(Unsynced.KEPT, new Random(1)).put(file, content);
         assertThatThrownBy(() -> NodeLog.open(options(left.afterKill(), "a")))
-                .as("in the same run of the system it is damage")
+                .as("without a reboot, a gap is corruption")
                 .isInstanceOf(LogCorruptException.class);
         FaultyFiles current = left;
         for (int boot = 0; boot < 5; boot++) {
@@ -389,7 +394,7 @@ class LogMemoryTest {
         assertThat(before.group(1).hardState).isEqualTo(new HardState(6, null));
     }
 
-    /** Where the frame {@code count} frames from the beginning begins. */
+    /** Returns the offset after the first {@code count} frames. */
     private static int endOf(byte[] content, int count) {
         int at = LogFormat.SEGMENT_HEADER_BYTES;
         for (int i = 0; i < count; i++) {

@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** The bytes on disk, and what becomes of them when they are cut, flipped, lost or from the future. */
+/** Tests the log's file format, and recovery from truncated, corrupt or missing files and from unknown versions. */
 @QuietLog
 class LogRecoveryTest {
 
@@ -30,7 +30,7 @@ class LogRecoveryTest {
     private static final Path THIRD = DIRECTORY.resolve("0000000000000003.wal");
     private static final int HEADER = LogFormat.SEGMENT_HEADER_BYTES;
 
-    /** The frame that every opening writes, with fsync. */
+    /** The size of the frame that marks each opening of a log with fsync. */
     private static final int OPENED = LogFormat.FRAME_HEADER_BYTES + LogFormat.RECORD_HEADER_BYTES;
 
     private static NodeLogOptions options(FaultyFiles files) {
@@ -44,19 +44,19 @@ class LogRecoveryTest {
         assertThat(Completions.submit(log, model, step).awaitDurable()).isTrue();
     }
 
-    /** A log of several frames, and what it held after each batch. */
+    /** A log of several frames, and its expected contents after each batch. */
     private static final class Written {
         final FaultyFiles files = new FaultyFiles();
         final List<Model> states = new ArrayList<>(List.of(new Model()));
 
-        /** Of the segments that are needed, in order. */
+        /** The frames of the live segments, in order. */
         final List<Frame> frames = new ArrayList<>();
 
         int batches() {
             return states.size() - 1;
         }
 
-        /** The last batch's. */
+        /** Returns the frame of the last batch. */
         Frame lastFrame() {
             return frames.get(frames.size() - 1);
         }
@@ -78,7 +78,10 @@ class LogRecoveryTest {
         return written(seed, batches, segmentBytes, false);
     }
 
-    /** Not closed: as a killed process leaves it, the last frame is the last batch's. */
+    /**
+     * Writes a log and leaves it open, as a killed process would. The last frame is therefore the frame of the last
+     * batch.
+     */
     private static Written written(long seed, int batches, long segmentBytes, boolean compacting) {
         Written written = new Written();
         Random random = new Random(seed);
@@ -120,7 +123,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void theBytesAreThoseOfVersionTwo() {
+    void theEncodingMatchesVersionTwo() {
         FaultyFiles files = new FaultyFiles();
         NodeLog log = NodeLog.open(options(files).withSalts(() -> 0x1122334455667788L));
         try (log) {
@@ -182,7 +185,7 @@ class LogRecoveryTest {
             + "9809da9000000000080200000000000000000000000000000000000000000000";
 
     @Test
-    void bytesOfVersionTwoAreReadForEver() {
+    void versionTwoRemainsReadable() {
         byte[] content = new byte[HEADER + 1000];
         byte[] header = HexFormat.of().parseHex(GOLDEN_SEGMENT_HEADER);
         byte[] frames = HexFormat.of().parseHex(GOLDEN_FRAMES);
@@ -203,7 +206,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void aLastFrameCutAtAnyByteIsTornOffAndOnlyThat() {
+    void aTornLastFrameIsTheOnlyFrameDiscarded() {
         for (long seed = 1; seed <= 2; seed++) {
             Written written = written(seed, 6, 1 << 20);
             Frame last = written.lastFrame();
@@ -216,7 +219,7 @@ class LogRecoveryTest {
                     String context = "seed " + seed + ", cut at " + (cut - last.start) + " of "
                             + (last.end - last.start) + ", length " + content.length;
                     boolean nothingLost = content.length >= last.end
-                            && Arrays.equals(content, 0, last.end, whole, 0, last.end); // only padding was cut
+                            && Arrays.equals(content, 0, last.end, whole, 0, last.end); // Only padding was cut.
                     Model expected = written.states
                             .get(nothingLost ? written.batches() : written.batches() - 1)
                             .copy();
@@ -274,7 +277,7 @@ class LogRecoveryTest {
         flipEveryByte(written);
     }
 
-    /** Whether the last segment has nothing of an earlier life. */
+    /** Returns whether the last segment has no stale bytes from an earlier use of its file. */
     private static boolean isNotRecycled(Written written) {
         byte[] content = written.files.content(written.lastFrame().file);
         boolean zeros = true;
@@ -295,7 +298,7 @@ class LogRecoveryTest {
             byte[] content = written.files.content(file);
             for (int at = 0; at < content.length; at++) {
                 if (at >= 64 && at < HEADER && at % 97 != 0) {
-                    continue; // unused
+                    continue; // These header bytes are unused.
                 }
                 byte[] flipped = content.clone();
                 flipped[at] ^= (byte) (1 << random.nextInt(8));
@@ -328,7 +331,10 @@ class LogRecoveryTest {
         assertThat(harmless).isPositive();
     }
 
-    /** A spare; or the rest of a header's block, padding of a record, what is behind the last frame that counts. */
+    /**
+     * Returns whether recovery ignores a byte. Ignored bytes are in spare files, in the unused part of a header block,
+     * in the padding of a record, or after the last relevant frame.
+     */
     private static boolean isUnused(Written written, Path file, int at) {
         if (!written.segments().contains(file) || (at >= 64 && at < HEADER)) {
             return true;
@@ -374,7 +380,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void whatAKilledProcessWroteIsProtectedOnceItWasShown() {
+    void aRecoveredLastFrameIsNeverTreatedAsTornAgain() {
         Written written = written(3, 4, 1 << 20);
         FaultyFiles files = copy(written.files);
         NodeLog shown = NodeLog.open(options(files));
@@ -498,7 +504,7 @@ class LogRecoveryTest {
 
     @Test
     void anOldFrameBehindTheCutIsNeverTakenForANewOne() {
-        // A long torn frame whose inside looks like a frame of this place, but has another salt.
+        // A long torn frame contains bytes that look like a valid frame header for their offset, but have another salt.
         Written written = written(10, 3, 1 << 20);
         Frame last = written.lastFrame();
         byte[] content = Arrays.copyOf(written.files.content(FIRST), last.end + 4096);
@@ -531,7 +537,7 @@ class LogRecoveryTest {
         try (NodeLog log = NodeLog.open(options)) {
             byte[] content = files.content(FIRST);
             content[HEADER + 8000] ^= 1;
-            files.put(FIRST, content); // a new file under the name: the reader has not opened it yet
+            files.put(FIRST, content); // Replaces the file before the reader has opened it.
             assertThatThrownBy(() -> log.group(1).readNow(1, 100, 100, 100_000))
                     .isInstanceOf(LogCorruptException.class)
                     .hasMessageContaining("entry ");
@@ -543,7 +549,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void thousandsOfMutationsNeverGiveWhatWasNeverWritten() {
+    void randomCorruptionNeverYieldsAStateThatWasNotWritten() {
         long seed = new Random().nextLong();
         Random random = new Random(seed);
         mutate(written(seed, 14, 8192), random, seed);
@@ -581,7 +587,7 @@ class LogRecoveryTest {
                 }
                 assertThat(known).as("seed " + seed + ", round " + round).isTrue();
             } catch (LogCorruptException | LogFormatException e) {
-                // refused
+                // Rejecting the log is a correct outcome.
             }
         }
         assertThat(opened).isBetween(1, 1999);
@@ -594,7 +600,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void theTestsWriteWhatTheyThink() {
+    void theFixtureWritesTheModeledEntries() {
         Written written = written(1, 6, 1 << 20);
         try (NodeLog log = NodeLog.open(options(written.files))) {
             assertThat(written.last().difference(log)).isNull();

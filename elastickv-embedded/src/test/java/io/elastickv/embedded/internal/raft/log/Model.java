@@ -12,11 +12,12 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * What a log must hold, kept the obvious way; also a source of random batches that a correct Raft core could ask for.
+ * A simple in-memory model of a log's expected contents. The model also generates random batches that a correct Raft
+ * core could submit.
  */
 final class Model {
 
-    /** One group. */
+    /** The expected log of one Raft group. */
     static final class Group {
         HardState hardState = HardState.INITIAL;
         final List<LogEntry> entries = new ArrayList<>();
@@ -82,7 +83,7 @@ final class Model {
 
     final Map<Integer, Group> groups = new TreeMap<>();
 
-    /** Changes to apply to a model and to a batch alike. */
+    /** A list of changes that is applied both to a model and to a batch. */
     static final class Step {
         private final List<BiConsumer<Model, LogBatch>> parts = new ArrayList<>();
 
@@ -136,7 +137,7 @@ final class Model {
             return this;
         }
 
-        /** Fills {@code batch} and changes {@code model}. */
+        /** Adds the changes to {@code batch} and applies them to {@code model}. */
         void apply(Model model, LogBatch batch) {
             parts.forEach(part -> part.accept(model, batch));
         }
@@ -152,12 +153,15 @@ final class Model {
         return copy;
     }
 
-    /** A step that fits this model; does not change it. */
+    /** Returns a random step that is valid for this model, without changing the model. */
     Step randomStep(Random random, int groupCount, int maxPayload) {
         return randomStep(random, groupCount, maxPayload, true);
     }
 
-    /** A step that fits this model, perhaps without bases and removals. */
+    /**
+     * Returns a random step that is valid for this model. It contains bases and removals only if {@code compacting} is
+     * true.
+     */
     Step randomStep(Random random, int groupCount, int maxPayload, boolean compacting) {
         Model scratch = copy();
         Step step = new Step();
@@ -179,11 +183,11 @@ final class Model {
                 part.entry(id, from, term + 1, payload(random, maxPayload));
             } else if (what <= 6 && group.commitIndex > group.base) {
                 long index = group.base + 1 + random.nextInt((int) (group.commitIndex - group.base));
-                part.base(id, index, group.termAt(index)); // a checkpoint
+                part.base(id, index, group.termAt(index)); // A checkpoint.
             } else if (what == 7 && random.nextInt(4) == 0) {
-                part.base(id, group.lastIndex() + 1 + random.nextInt(20), term); // a snapshot
+                part.base(id, group.lastIndex() + 1 + random.nextInt(20), term); // A snapshot.
             } else if (what == 8 && random.nextInt(4) == 0 && group.lastIndex() > group.commitIndex) {
-                part.base(id, group.lastIndex(), term + 1); // a snapshot of another history
+                part.base(id, group.lastIndex(), term + 1); // A snapshot that conflicts with the log.
                 part.hardState(id, term + 1, null);
             } else if (what == 9 && random.nextInt(8) == 0) {
                 part.removed(id);
@@ -210,7 +214,7 @@ final class Model {
         return payload;
     }
 
-    /** Null if the log shows exactly this; what differs otherwise. */
+    /** Returns a description of the first difference between the log and this model, or null if they match. */
     String difference(NodeLog log) {
         for (int id : log.groups()) {
             if (!groups.containsKey(id)) {
@@ -222,28 +226,28 @@ final class Model {
             Group expected = entry.getValue();
             String prefix = "group " + entry.getKey() + ": expected ";
             if (!actual.hardState().equals(expected.hardState)) {
-                return prefix + expected.hardState + ", is " + actual.hardState();
+                return prefix + expected.hardState + ", but found " + actual.hardState();
             }
             if (actual.lastIndex() != expected.lastIndex()) {
-                return prefix + "last index " + expected.lastIndex() + ", is " + actual.lastIndex();
+                return prefix + "last index " + expected.lastIndex() + ", but found " + actual.lastIndex();
             }
             if (actual.commitIndex() != expected.commitIndex) {
-                return prefix + "commit index " + expected.commitIndex + ", is " + actual.commitIndex();
+                return prefix + "commit index " + expected.commitIndex + ", but found " + actual.commitIndex();
             }
             if (actual.firstIndex() != expected.base + 1 || actual.baseTerm() != expected.baseTerm) {
-                return prefix + "base " + expected.base + ":" + expected.baseTerm + ", is " + (actual.firstIndex() - 1)
-                        + ":" + actual.baseTerm();
+                return prefix + "base " + expected.base + ":" + expected.baseTerm + ", but found "
+                        + (actual.firstIndex() - 1) + ":" + actual.baseTerm();
             }
             if (!actual.configurationEntries().equals(expected.configurationEntries())) {
-                return prefix + expected.configurationEntries() + ", is " + actual.configurationEntries();
+                return prefix + expected.configurationEntries() + ", but found " + actual.configurationEntries();
             }
             if (!actual.termRuns().equals(expected.termRuns())) {
-                return prefix + expected.termRuns() + ", is " + actual.termRuns();
+                return prefix + expected.termRuns() + ", but found " + actual.termRuns();
             }
             List<LogEntry> entries =
                     actual.readNow(expected.base + 1, Long.MAX_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE);
             if (!entries.equals(expected.entries)) {
-                return prefix + expected.entries + ", is " + entries;
+                return prefix + expected.entries + ", but found " + entries;
             }
         }
         return null;

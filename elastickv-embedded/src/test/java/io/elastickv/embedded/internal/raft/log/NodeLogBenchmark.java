@@ -18,14 +18,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The log beside the plainest loop that does the same: append records of 100 bytes, fdatasync after every group of 1,
- * 16, 64, 256. One thread has a group's size outstanding at the log, for 8 Raft groups in turn: in one batch, as a Raft
- * group that is under load submits what has gathered, so that both sync the same number of records at a time
- * ("batches"); or in a batch per record, as fast as they are free again, so that the log has to find the groups by
- * itself, and a sync takes what is there ("singly"). Bases follow, so that segments are freed and written again, as in
- * a node. All take turns of a quarter of a second in one run, as neighbours on the machine come and go; the ratio is
- * the median of those of the turns. A main, not a test; arguments: the directory to work in, the turns for each size
- * (20). Takes about a minute.
+ * Compares the log with a plain loop that appends 100-byte records and calls fdatasync after every 1, 16, 64 or 256
+ * records. One thread keeps the same number of records in flight in the log, spread over 8 Raft groups. The thread
+ * submits the records in two ways:
+ *
+ * <ul>
+ *   <li>"batches": all records form one batch, as in a Raft group under load. The log and the plain loop then sync the
+ *       same number of records at a time.
+ *   <li>"singly": each record is its own batch, and is submitted as soon as an earlier record completes. The log must
+ *       then group the records itself, and each sync covers the records that are waiting.
+ * </ul>
+ *
+ * <p>The benchmark also advances the log bases, so that segments are freed and recycled as in a node. The log and the
+ * plain loop alternate every quarter of a second, so that other load on the machine affects both equally. The reported
+ * ratio is the median over these turns.
+ *
+ * <p>This is a program, not a test, and runs for about a minute. The arguments are the working directory and the number
+ * of turns for each size (20 by default).
  */
 final class NodeLogBenchmark {
 
@@ -36,7 +45,7 @@ final class NodeLogBenchmark {
     private static final int TURNS = 20;
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** About a segment's worth. */
+    /** The number of records that roughly fills one segment. */
     private static final long RECORDS_PER_BASE = 400_000;
 
     private NodeLogBenchmark() {}
@@ -49,7 +58,7 @@ final class NodeLogBenchmark {
         Path directory = Files.createTempDirectory(base, "log-benchmark");
         Path plainFile = directory.resolve("plain");
         NodeLogOptions options = NodeLogOptions.of(directory.resolve("log"), "benchmark");
-        // Both files live as long as the benchmark: to create and delete large ones disturbs what comes next.
+        // Both files exist for the whole run, because creating or deleting a large file disturbs the next measurement.
         try (FileChannel channel = FileChannel.open(
                         plainFile, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
                 NodeLog log = NodeLog.open(options)) {
@@ -69,7 +78,7 @@ final class NodeLogBenchmark {
                     print(group, 1, channel, log, turns);
                 }
             }
-            System.out.printf("segments written again: %d%n", log.stats().recycledSegments());
+            System.out.printf("recycled segments: %d%n", log.stats().recycledSegments());
         }
         long start = System.nanoTime();
         try (NodeLog log = NodeLog.open(options)) {
@@ -108,7 +117,9 @@ final class NodeLogBenchmark {
                 perSync);
     }
 
-    /** Records per second of write and fdatasync into a file that is filled with zeros beforehand. */
+    /**
+     * Returns the records per second that write and fdatasync achieve on a file that was filled with zeros beforehand.
+     */
     private static double plain(FileChannel channel, int group, long nanos) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocateDirect(group * PAYLOAD_BYTES);
         byte[] payload = new byte[PAYLOAD_BYTES];
@@ -131,10 +142,10 @@ final class NodeLogBenchmark {
         return records * 1e9 / (System.nanoTime() - start);
     }
 
-    /** Entries submitted to the log so far. */
+    /** The number of entries submitted to the log so far. */
     private static long written;
 
-    /** With {@code group} records outstanding, in batches of {@code batchRecords}. */
+    /** Measures the log with {@code group} records in flight, in batches of {@code batchRecords}. */
     private static Result log(NodeLog log, int group, int batchRecords, long nanos) throws InterruptedException {
         Semaphore window = new Semaphore(group / batchRecords);
         LogBatch.Completion completion = new LogBatch.Completion() {
@@ -153,7 +164,7 @@ final class NodeLogBenchmark {
         long cpu = cpuNanos();
         long start = System.nanoTime();
         while (System.nanoTime() - start < nanos) {
-            // Takes what has become free at once, as an event loop does.
+            // Refill the whole free window at once, as an event loop does.
             window.acquire();
             int free = 1 + window.drainPermits();
             for (int i = 0; i < free; i++) {

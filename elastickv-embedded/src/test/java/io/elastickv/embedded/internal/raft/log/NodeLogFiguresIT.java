@@ -3,12 +3,12 @@ package io.elastickv.embedded.internal.raft.log;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs {@link NodeLogBenchmark} by one command; {@code -Delastickv.benchmark.directory=DIR} chooses the disk. */
+/** Runs {@link NodeLogBenchmark} from Maven. {@code -Delastickv.benchmark.directory=DIR} selects the disk. */
 final class NodeLogFiguresIT {
 
     @Test
     @Tag("soak")
-    void theLogBesideAPlainLoop() throws Exception {
+    void compareTheLogWithAPlainLoop() throws Exception {
         NodeLogBenchmark.main(new String[] {System.getProperty("elastickv.benchmark.directory", "target")});
     }
 }

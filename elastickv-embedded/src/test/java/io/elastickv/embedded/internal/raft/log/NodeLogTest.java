@@ -59,7 +59,7 @@ class NodeLogTest {
     }
 
     @Test
-    void whatWasWrittenIsThereAtOnceAndAfterReopening() {
+    void writtenRecordsAreVisibleAtOnceAndAfterReopening() {
         Model model = new Model();
         Model.Step step = new Model.Step()
                 .hardState(1, 3, "n1")
@@ -108,14 +108,14 @@ class NodeLogTest {
     }
 
     @Test
-    void oneSyncServesAllThatWaits() throws Exception {
+    void oneSyncCoversAllPendingBatches() throws Exception {
         FaultyFiles files = new FaultyFiles();
         try (NodeLog log = NodeLog.open(inMemory(files).withSegmentBytes(1 << 20))) {
             CountDownLatch firstSync = new CountDownLatch(1);
-            CountDownLatch goOn = new CountDownLatch(1);
+            CountDownLatch proceed = new CountDownLatch(1);
             files.beforeForce(() -> {
                 firstSync.countDown();
-                await(goOn);
+                await(proceed);
             });
             long fsyncs = log.stats().fsyncs();
             Model model = new Model();
@@ -125,9 +125,11 @@ class NodeLogTest {
             for (int i = 2; i <= 100; i++) {
                 futures.add(Completions.submit(log, model, new Model.Step().entry(0, i, 1, bytes("x"))));
             }
-            assertThat(log.group(0).lastIndex()).as("not durable, so not shown").isZero();
+            assertThat(log.group(0).lastIndex())
+                    .as("the last index before the sync has finished")
+                    .isZero();
             assertThat(futures.get(0)).isNotDone();
-            goOn.countDown();
+            proceed.countDown();
             futures.forEach(future -> assertThat(future.awaitDurable()).isTrue());
             assertThat(log.stats().frames()).isEqualTo(2);
             assertThat(log.stats().fsyncs() - fsyncs).isEqualTo(2);
@@ -319,7 +321,7 @@ class NodeLogTest {
     }
 
     @Test
-    void readersBesideTheWriterSeeWholeEntries() throws Exception {
+    void concurrentReadersSeeWholeEntries() throws Exception {
         long seed = new Random().nextLong();
         AtomicReference<Throwable> failure = new AtomicReference<>();
         try (NodeLog log = NodeLog.open(options().withDurability(Durability.MEMORY))) {
@@ -392,7 +394,7 @@ class NodeLogTest {
     }
 
     @Test
-    void closingWritesWhatWasSubmittedAndRefusesTheRest() {
+    void closingWritesPendingBatchesAndRejectsLaterBatches() {
         NodeLog log = NodeLog.open(options());
         Model model = new Model();
         List<Completions.Future> futures = new ArrayList<>();
@@ -413,7 +415,7 @@ class NodeLogTest {
     }
 
     @Test
-    void submittingBesideClosingAnswersEveryBatch() throws Exception {
+    void submittingDuringCloseCompletesEveryBatch() throws Exception {
         for (int round = 0; round < 50; round++) {
             NodeLog log = NodeLog.open(inMemory(new FaultyFiles()));
             List<Completions.Future> futures = new ArrayList<>();
@@ -435,14 +437,16 @@ class NodeLogTest {
             boolean durable = true;
             for (Completions.Future future : futures) {
                 boolean next = future.awaitDurable();
-                assertThat(next && !durable).as("durable after one that is not").isFalse();
+                assertThat(next && !durable)
+                        .as("a durable batch follows a failed batch")
+                        .isFalse();
                 durable = next;
             }
         }
     }
 
     @Test
-    void aSteppedLogDoesNothingButInItsSteps() {
+    void aSteppedLogWorksOnlyWhenStepped() {
         FaultyFiles files = new FaultyFiles();
         NodeLogOptions options = inMemory(files).withStepping();
         List<String> events = new ArrayList<>();

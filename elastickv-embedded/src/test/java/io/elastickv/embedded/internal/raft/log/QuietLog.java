@@ -12,13 +12,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.slf4j.LoggerFactory;
 
-/** For tests that break thousands of logs: their warnings would drown everything else. */
+/** Disables logging for tests that break thousands of logs, whose warnings would hide all other output. */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(QuietLog.Silence.class)
 @interface QuietLog {
 
-    /** Switches the package's logging off, and on again. */
+    /** Disables the package's logging before the tests, and restores it afterwards. */
     final class Silence implements BeforeAllCallback, AfterAllCallback {
 
         @Override

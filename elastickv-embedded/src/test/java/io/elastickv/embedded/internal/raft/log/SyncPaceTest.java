@@ -11,7 +11,7 @@ class SyncPaceTest {
 
     private final SyncPace pace = new SyncPace();
 
-    /** Near the end of its range, as that is where the clock may be. */
+    /** Starts near overflow, because {@link System#nanoTime()} can return any value. */
     private long now = Long.MAX_VALUE - 50 * MILLI;
 
     private void frames(int count, long nanos) {
@@ -28,7 +28,9 @@ class SyncPaceTest {
         frames(40, MILLI * 3 / 2);
         assertThat(pace.isQuick(now)).isFalse();
         frames(2, MILLI / 5);
-        assertThat(pace.isQuick(now)).as("two of the last eight").isFalse();
+        assertThat(pace.isQuick(now))
+                .as("the disk counts as fast after only two fast frames")
+                .isFalse();
         frames(8, MILLI / 5);
         assertThat(pace.isQuick(now)).isTrue();
         assertThat(pace.lastNanos()).isEqualTo(MILLI / 5);

@@ -9,8 +9,11 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The first term of a group that was split off: n1 leads it without an election. */
-class RaftBirthTest {
+/**
+ * Tests the first term of a group that a split created. The split assigns that term to n1, so n1 leads without an
+ * election.
+ */
+class RaftSplitTest {
 
     private static final long SPLIT = 10;
     private static final HardState VOTE = new HardState(1, "n1");
@@ -18,10 +21,10 @@ class RaftBirthTest {
     private final ScriptedCluster c = new ScriptedCluster(3);
 
     @BeforeEach
-    void nobodyIsBornYet() {
+    void stopAllMembersAtTheSplit() {
         for (String name : List.of("n1", "n2", "n3")) {
             c.crash(name);
-            c.plantBirth(name, SPLIT, VOTE);
+            c.plantSplitOrigin(name, SPLIT, VOTE);
         }
     }
 
@@ -31,7 +34,7 @@ class RaftBirthTest {
     }
 
     @Test
-    void theMemberThatTheTermWasGivenToLeadsAtOnceAndWithoutAVote() {
+    void theAssignedMemberLeadsAtOnceWithoutAnElection() {
         c.start("n2");
         c.start("n3");
         lead();
@@ -46,23 +49,23 @@ class RaftBirthTest {
     }
 
     @Test
-    void aMemberThatComesIntoBeingLaterIsSentAtOnceWhatItHasMissed() {
+    void aMemberThatStartsLaterReceivesTheMissedEntriesAtOnce() {
         lead();
         c.propose("n1", "a");
-        c.settle(); // to nobody
+        c.settle(); // No follower is running yet.
         c.crash("n2");
         c.crash("n3");
         c.start("n2");
         c.core("n2").greetAtBirth();
         c.propose("n1", "b");
-        c.pass(10); // less than a heartbeat
+        c.pass(10); // Less than a heartbeat interval.
         c.settle();
         assertThat(c.core("n1").commitIndex()).isEqualTo(SPLIT + 3);
         assertThat(c.core("n2").leader()).isEqualTo("n1");
     }
 
     @Test
-    void nobodyElseGetsAVoteInThatTerm() {
+    void noOtherMemberGetsAVoteInTheFirstTerm() {
         c.start("n2");
         c.start("n3");
         c.core("n2").step("n3", new VoteRequest(1, SPLIT + 5, 1, false));
@@ -74,7 +77,7 @@ class RaftBirthTest {
     }
 
     @Test
-    void whoWasRestartedDoesNotLeadThatTermAgain() {
+    void aRestartedLeaderDoesNotLeadTheFirstTermAgain() {
         c.start("n2");
         c.start("n3");
         lead();
@@ -83,7 +86,7 @@ class RaftBirthTest {
         c.settle();
         assertThat(c.core("n2").lastIndex()).isEqualTo(SPLIT + 2);
         c.crash("n1");
-        c.start("n1"); // which knows nothing of what it has sent
+        c.start("n1"); // n1 has no record of the entries that it sent.
         assertThat(c.core("n1").role()).isEqualTo(Role.FOLLOWER);
         c.elect("n2");
         c.settle();
@@ -93,7 +96,7 @@ class RaftBirthTest {
     }
 
     @Test
-    void theTermIsNotLedByAnotherNorWhenItIsOver() {
+    void onlyTheAssignedMemberLeadsAndOnlyInTheFirstTerm() {
         c.start("n2");
         assertThat(c.core("n2").leadAtBirth()).isFalse();
         c.start("n1");
@@ -103,7 +106,7 @@ class RaftBirthTest {
     }
 
     @Test
-    void theOthersElectAnotherIfItNeverComes() {
+    void theOthersElectALeaderIfTheAssignedMemberNeverStarts() {
         c.start("n2");
         c.start("n3");
         c.core("n2").greetAtBirth();

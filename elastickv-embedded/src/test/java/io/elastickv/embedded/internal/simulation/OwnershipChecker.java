@@ -13,11 +13,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which shard served what, in the order in which commands are applied for the first time: a command counts once over
- * all shards, no slot is served by a shard of an older epoch than one that served it before, and versions of a key only
- * grow.
+ * Follows the order in which commands are first applied across all shards, and checks three properties. A command takes
+ * effect only once. A slot is never served by a shard with an older epoch than a previous owner. The versions of a key
+ * only increase.
  */
-final class Served {
+final class OwnershipChecker {
 
     private record Sequenced(long session, long sequence) {}
 
@@ -28,11 +28,11 @@ final class Served {
     private final Map<Integer, Owner> owners = new HashMap<>();
     private final Map<Integer, Long> versions = new HashMap<>();
 
-    Served(Oracle oracle) {
+    OwnershipChecker(Oracle oracle) {
         this.oracle = oracle;
     }
 
-    /** A shard has applied a command that nobody had applied there before. */
+    /** Checks a command when the first replica of a shard applies it. */
     void applied(int shard, Ownership owned, byte[] payload, CommandResult result) {
         Envelope envelope = CommandCodec.decode(payload);
         byte[] key = key(envelope.command());
@@ -50,7 +50,7 @@ final class Served {
                     oracle.violated(
                             "exactly once",
                             "command " + envelope.sequence() + " of session " + envelope.sessionId()
-                                    + " has another result in shard " + shard + " than before: " + result);
+                                    + " has a different result when repeated in shard " + shard + ": " + result);
                 }
                 return;
             }
@@ -66,9 +66,9 @@ final class Served {
         }
     }
 
-    /** All versions in a slot are of one sequence. */
+    /** Checks that versions increase. All keys of a slot share one version sequence. */
     private void grows(int slot, long version, boolean isNew) {
-        if (isNew && version > 0) { // 0: what was put had expired already
+        if (isNew && version > 0) { // Version 0 means that the value had already expired.
             Long before = versions.put(slot, version);
             if (before != null && before >= version) {
                 oracle.violated("growing versions", "slot " + slot + ": version " + version + " after " + before);

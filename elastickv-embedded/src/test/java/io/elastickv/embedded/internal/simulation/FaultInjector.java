@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Does the faults of a scenario, and undoes them. */
-final class Trouble {
+/** Injects the faults of a scenario, and ends them. */
+final class FaultInjector {
 
     private final Simulation simulation;
     private final VirtualTime time;
     private final Network network;
 
-    Trouble(Simulation simulation) {
+    FaultInjector(Simulation simulation) {
         this.simulation = simulation;
         this.time = simulation.time;
         this.network = simulation.network;
@@ -55,7 +55,7 @@ final class Trouble {
             }
             case POWER_CUT_OF_ALL -> {
                 if (simulation.scenario.memory) {
-                    return; // that would be the end of it
+                    return; // Without fsync, this fault would lose acknowledged writes.
                 }
                 for (Node each : simulation.nodes) {
                     each.powerCut(unsynced(random));
@@ -78,14 +78,15 @@ final class Trouble {
             case CUT_LEADER_OFF -> {
                 Node leader = leader(simulation.anyGroup(random));
                 if (leader != null) {
-                    // Clients still reach it: it must not tell them anything.
+                    // Clients can still reach the isolated leader, which must neither serve reads nor acknowledge
+                    // writes.
                     for (Node peer : simulation.nodes) {
                         network.setCut(leader.number, peer.number, true);
                         network.setCut(peer.number, leader.number, true);
                     }
                     suspect(leader, false, random);
                     if (random.nextInt(3) == 0) {
-                        // It comes back with entries that nobody else has.
+                        // The old leader restarts with entries that no other replica has.
                         time.after(lasts * 3 / 4, () -> {
                             if (!simulation.healed) {
                                 leader.kill();
@@ -112,7 +113,7 @@ final class Trouble {
                     network.duplicateRate = 0;
                 });
             }
-            case LAGGARD_NETWORK -> {
+            case SLOW_NETWORK -> {
                 network.maxDelayNanos = (1 + random.nextInt(4)) * simulation.scenario.electionNanos / 4;
                 time.after(lasts, () -> network.maxDelayNanos = simulation.scenario.maxDelayNanos);
             }
@@ -180,8 +181,8 @@ final class Trouble {
     }
 
     /**
-     * Whether what is on a disk may go: no protocol survives the loss of a majority, so the one that was lost before
-     * must have been replaced.
+     * Returns whether the node may lose data. No protocol survives the loss of a majority, so any replica that was lost
+     * earlier must have been replaced.
      */
     private boolean mayLose(Node node) {
         return noneIsDamaged() && node.state != Node.State.REFUSED && simulation.operator.canLoseOne();
@@ -210,7 +211,7 @@ final class Trouble {
         });
     }
 
-    /** What the failure detectors of the others say of a node, if they notice. */
+    /** With a probability of one half, makes the other nodes' failure detectors report the node's reachability. */
     private void suspect(Node node, boolean reachable, SplittableRandom random) {
         if (random.nextBoolean()) {
             long after = random.nextLong(simulation.scenario.electionNanos / (random.nextBoolean() ? 2 : 20));
@@ -224,7 +225,7 @@ final class Trouble {
         }
     }
 
-    /** All is well from now on, as far as it can be. */
+    /** Ends all temporary faults and restarts the stopped nodes. */
     void heal() {
         network.heal();
         for (Node node : simulation.nodes) {

@@ -5,8 +5,8 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What all seeds of a run came to. Thread-safe. */
-final class Figures {
+/** The statistics of all seeds in a run. This class is thread-safe. */
+final class RunStatistics {
 
     private long seeds;
     private double simulatedSeconds;
@@ -86,11 +86,11 @@ final class Figures {
                 "%,d seeds in %.1f s: %.1f seeds/s, %,.0f simulated seconds per second; %,d operations (%,d writes"
                         + " acknowledged, %,d unknown, %,d not applied, %,d reads), %,d events, %,d messages, %,d"
                         + " elections, %,d replicas stopped by a fault, %,d starts refused, %,d crashes within a write,"
-                        + " %,d checkpoints, %,d states installed, %,d logs compacted, %,d changes of"
+                        + " %,d checkpoints, %,d snapshots installed, %,d logs compacted, %,d changes of"
                         + " members, %,d disks lost,"
                         + " %,d sessions lost, %,d histories undecided; %,d shards split off, %,d"
-                        + " operations followed their"
-                        + " slot, %,d requests, %s; 0 violations",
+                        + " operations redirected to another"
+                        + " shard, %,d requests, %s; 0 violations",
                 seeds,
                 wall,
                 seeds / wall,

@@ -7,12 +7,12 @@ import io.elastickv.embedded.internal.placement.driver.Ownership;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a driver can do, for mutations to do some of it otherwise. */
-class OtherActions implements Actions {
+/** Forwards a placement driver's actions, so that a mutation can override some of them. */
+class ForwardingActions implements Actions {
 
     private final Actions real;
 
-    OtherActions(Actions real) {
+    ForwardingActions(Actions real) {
         this.real = real;
     }
 

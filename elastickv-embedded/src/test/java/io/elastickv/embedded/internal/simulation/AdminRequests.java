@@ -11,23 +11,23 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Whoever wants shards to be elsewhere, larger or smaller: asks the node that drives the placement, now and then. */
-final class Wishes {
+/** Periodically sends random administrative requests, such as splits, merges and moves, to the placement driver. */
+final class AdminRequests {
 
     private static final int MANY_SHARDS = 5;
 
     private final Simulation simulation;
     private final SplittableRandom random;
 
-    Wishes(Simulation simulation, SplittableRandom random) {
+    AdminRequests(Simulation simulation, SplittableRandom random) {
         this.simulation = simulation;
         this.random = random;
     }
 
     void begin() {
-        simulation.time.after(1 + random.nextLong(2 * simulation.scenario.wishNanos), () -> {
+        simulation.time.after(1 + random.nextLong(2 * simulation.scenario.adminRequestNanos), () -> {
             if (!simulation.healed) {
-                Placement placement = whoDrives();
+                Placement placement = randomDriver();
                 if (placement != null && !simulation.catalog().shards().isEmpty()) {
                     placement.ask(next(simulation.catalog()));
                 }
@@ -36,7 +36,7 @@ final class Wishes {
         });
     }
 
-    private @Nullable Placement whoDrives() {
+    private @Nullable Placement randomDriver() {
         List<Placement> drivers = new ArrayList<>();
         for (Node node : simulation.nodes) {
             SimProcess process = node.process();
@@ -70,7 +70,7 @@ final class Wishes {
         };
     }
 
-    /** Mostly the slot of a key, so that both sides have some. */
+    /** Returns a split point. It is usually the slot of a key, so that the split separates keys. */
     private int slotOf(CatalogShard shard) {
         List<Keys.Key> inside = Keys.EVERYWHERE.stream()
                 .filter(key -> shard.slots().contains(key.slot())
@@ -81,19 +81,22 @@ final class Wishes {
                 : inside.get(random.nextInt(inside.size())).slot();
     }
 
-    /** Whether nothing moves any more. */
+    /** Returns whether automatic placement has been switched off, so that no new move starts. */
     boolean areOver() {
         return simulation.catalog().settings().automation() == Automation.OFF;
     }
 
-    /** After the faults, now and then: whoever was to leave and has not may stay. */
+    /**
+     * Cancels unfinished drains, and switches automatic placement off once the cluster has settled. The simulation
+     * calls this method repeatedly after the last fault.
+     */
     void end() {
-        Placement placement = whoDrives();
+        Placement placement = randomDriver();
         if (placement != null) {
             boolean allStay = simulation.catalog().nodes().values().stream()
                     .noneMatch(node -> node.lifecycle() == NodeState.Lifecycle.DRAINING);
-            if (allStay && simulation.hindrance() == null) {
-                // Evenness is not reached once and for all: from now on nothing moves any more.
+            if (allStay && simulation.unmetCondition() == null) {
+                // The planner could continue to rebalance indefinitely, so stop it.
                 placement.ask(new Request.SetAutomation(Automation.OFF));
             }
             for (CatalogNode node : simulation.catalog().nodes().values()) {

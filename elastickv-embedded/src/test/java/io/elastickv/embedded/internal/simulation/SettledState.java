@@ -20,16 +20,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What must be true of a cluster whose shards split, merge and move, once nothing fails any more. */
-final class Rest {
+/** Checks the conditions that a cluster with splits, merges and moves must reach after the last fault. */
+final class SettledState {
 
     private final Simulation simulation;
 
-    Rest(Simulation simulation) {
+    SettledState(Simulation simulation) {
         this.simulation = simulation;
     }
 
-    /** The leader with the highest term, if it runs. */
+    /** Returns the leader with the highest term, or null if there is none or its process is not running. */
     @Nullable
     Replica leader(int group) {
         Replica best = null;
@@ -46,16 +46,16 @@ final class Rest {
         return best != null && best.process.isRunning() ? best : null;
     }
 
-    /** What keeps the cluster from being at rest, and whole; null if nothing does. */
+    /** Returns a description of the first unmet condition, or null if the cluster has settled and is consistent. */
     @Nullable
-    String hindrance() {
+    String unmetCondition() {
         CatalogState state = simulation.catalog();
         if (!state.running().isEmpty()) {
-            return "operations: " + state.running().values();
+            return "operations are still running: " + state.running().values();
         }
         for (Tombstone tombstone : state.tombstones().values()) {
             if (!tombstone.nodes().isEmpty()) {
-                return "the tombstone of shard " + tombstone.shard() + " has " + tombstone.nodes();
+                return "the tombstone of shard " + tombstone.shard() + " still lists the nodes " + tombstone.nodes();
             }
         }
         int next = 0;
@@ -63,7 +63,7 @@ final class Rest {
         state.shards().values().forEach(shard -> bySlot.put(shard.slots().first(), shard.slots()));
         for (SlotRange slots : bySlot.values()) {
             if (slots.first() != next) {
-                return "slot " + next + " has no owner, or two: "
+                return "slot " + next + " has no owner or several owners: "
                         + state.shards().values();
             }
             next = slots.last() + 1;
@@ -76,9 +76,9 @@ final class Rest {
         Set<Integer> groups = new TreeSet<>(state.shards().keySet());
         groups.add(Catalog.GROUP);
         for (int group : groups) {
-            String hindrance = hindrance(state, group, expected);
-            if (hindrance != null) {
-                return (group == Catalog.GROUP ? "the catalog" : "shard " + group) + ": " + hindrance;
+            String unmetCondition = unmetCondition(state, group, expected);
+            if (unmetCondition != null) {
+                return (group == Catalog.GROUP ? "the catalog" : "shard " + group) + ": " + unmetCondition;
             }
         }
         for (Node node : simulation.nodes) {
@@ -90,13 +90,14 @@ final class Rest {
             Map<Integer, String> wanted = expected.getOrDefault(node.name, Map.of());
             Map<Integer, String> open = new TreeMap<>();
             process.replicas.forEach((group, replica) -> open.put(group, replica.member));
-            // A node that is no member any more may keep what it had: nobody will ever ask for it.
+            // A node that has left the cluster may keep its replicas, because they are never used again.
             boolean isMember = state.nodes().containsKey(node.name);
             if (isMember && (!host.stack.held().equals(wanted) || !open.equals(wanted))) {
                 return node.name + " holds " + host.stack.held() + ", has open " + open + ", should have " + wanted;
             }
             if (!host.stack.unsettled().isEmpty()) {
-                return node.name + ": split off and not safe: " + host.stack.unsettled();
+                return node.name + " has child shards that still depend on their parent's log: "
+                        + host.stack.unsettled();
             }
             if (host.stack.catalog().revision() != state.revision()) {
                 return node.name + " knows revision " + host.stack.catalog().revision() + " of the catalog, not "
@@ -106,7 +107,7 @@ final class Rest {
         return null;
     }
 
-    private @Nullable String hindrance(CatalogState state, int group, Map<String, Map<Integer, String>> expected) {
+    private @Nullable String unmetCondition(CatalogState state, int group, Map<String, Map<Integer, String>> expected) {
         Replica leader = leader(group);
         if (leader == null) {
             return "it has no leader";
@@ -144,7 +145,7 @@ final class Rest {
                         || owned.epoch() != shard.epoch()
                         || !owned.slots().ranges().equals(List.of(shard.slots()))
                         || owned.given() != null)) {
-            return "it owns " + owned + ", by the catalog " + shard;
+            return "it owns " + owned + ", but the catalog has " + shard;
         }
         return null;
     }
