@@ -160,6 +160,10 @@ final class ProcessMember {
         return question.orTimeout(30, TimeUnit.SECONDS);
     }
 
+    long pid() {
+        return process.pid();
+    }
+
     /** Whether it runs. */
     boolean isAlive() {
         return process.isAlive();

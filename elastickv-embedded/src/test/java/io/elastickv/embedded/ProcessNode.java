@@ -3,6 +3,7 @@ package io.elastickv.embedded;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
@@ -221,6 +222,13 @@ public final class ProcessNode {
     private String answer(String[] question) {
         if (question[0].equals("call")) {
             return call(question[1], Bytes.utf8(question[2]));
+        }
+        if (question[0].equals("increment")) {
+            try {
+                return "" + node.store().withTimeout(Duration.ofMillis(500)).increment(Bytes.utf8(question[1]), 1);
+            } catch (ElastickvException e) {
+                return "failed: " + e;
+            }
         }
         if (question[0].equals("resume")) {
             node.admin().resumeUpgrade(Duration.ofSeconds(20));

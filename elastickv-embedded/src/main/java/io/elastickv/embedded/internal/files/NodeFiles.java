@@ -48,6 +48,11 @@ public interface NodeFiles {
      */
     void forceDirectory(Path directory) throws IOException;
 
+    /** Returns whether an operation is waiting for a free file descriptor. Does not block. */
+    default boolean isWaitingForDescriptor() {
+        return false;
+    }
+
     /** One open file; all access is positional. */
     interface NodeFile extends Closeable {
 

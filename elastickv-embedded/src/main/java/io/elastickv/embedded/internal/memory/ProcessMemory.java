@@ -12,6 +12,7 @@ public final class ProcessMemory {
     static final long UNLIMITED = Long.MAX_VALUE;
 
     private final Path root;
+    private volatile long lastUsedBytes;
 
     /** @param root where {@code proc} and {@code sys} are */
     public ProcessMemory(Path root) {
@@ -47,7 +48,9 @@ public final class ProcessMemory {
 
     /** What is resident and no cache of files; 0 if that is not known. */
     public long usedBytes() {
-        return kilobytes("proc/self/status", "RssAnon:").orElse(0);
+        // The file cannot be read while the process lacks descriptors, and a full node must not look empty then.
+        kilobytes("proc/self/status", "RssAnon:").ifPresent(bytes -> lastUsedBytes = bytes);
+        return lastUsedBytes;
     }
 
     private OptionalLong kilobytes(String file, String field) {

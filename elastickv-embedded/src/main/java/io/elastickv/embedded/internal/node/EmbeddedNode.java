@@ -269,6 +269,8 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 REPAIR_MILLIS, () -> membership.repair(placement.catalog().state()));
         threads.every(EXPIRY_MILLIS, () -> router.expireWaiting(System.nanoTime(), entry::problem));
         if (storage != null) {
+            storage.directory().waitForDescriptors(true);
+            router.fullNodes().watchDescriptors(name(), storage.directory()::isWaitingForDescriptor);
             storage.begin(backups::claims, this::failNode, full -> {
                 router.fullNodes().set(name(), full);
                 tellStatus();
@@ -408,7 +410,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         groups.end();
         events.fire(new ClusterEvent.NodeFailed(reason));
         lifecycle.settle();
-        if (storage != null && storage.directory().layout() != null) {
+        if (storage != null && NodeDirectory.hasCluster(storage.directory().path())) {
             // The others take it for gone then, and replace its replicas after the grace period if nobody starts it
             // again. One that is in no cluster goes on telling the other seeds what is wrong.
             threads.control(() -> NodeDisk.closeQuietly(channel));
@@ -525,6 +527,9 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     }
 
     private void end(Lifecycle.State before) {
+        if (storage != null) {
+            storage.directory().waitForDescriptors(false);
+        }
         services.coordination.close();
         entry.stop();
         if (before == Lifecycle.State.OPEN) {

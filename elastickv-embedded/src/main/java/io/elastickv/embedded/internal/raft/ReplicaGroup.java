@@ -241,6 +241,11 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             callback.notProposed(Refusal.FAILED, null);
             return;
         }
+        if (log.isStalled() && core.role() == Role.LEADER) {
+            guarded(this::handOverToCurrentVoter);
+            callback.notProposed(Refusal.OVERLOADED, null);
+            return;
+        }
         proposals.add(payload, callback);
         loop.markDirty(this);
     }
@@ -559,6 +564,19 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         } catch (RuntimeException | Error e) {
             // Not let out: the other groups of the same batch wait for the same news.
             fail("the replica failed", e);
+        }
+    }
+
+    /** Transfers the leadership to a voter whose log is not stalled, if there is one. */
+    private void handOverToCurrentVoter() {
+        if (core.transferTarget() != null) {
+            return;
+        }
+        for (PeerProgress peer : core.progress()) {
+            if (peer.voter() && peer.reachable() && peer.matchIndex() == core.lastIndex()) {
+                core.transferLeadership(peer.peer());
+                return;
+            }
         }
     }
 

@@ -4,12 +4,14 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.files.FileErrors;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,15 @@ public final class FullNodes {
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
     private final Set<String> full = ConcurrentHashMap.newKeySet();
+
+    private volatile String self = "";
+    private volatile BooleanSupplier lacksDescriptors = () -> false;
+
+    /** Also refuses the writes that begin on this node while {@code shortage} reports a lack of file descriptors. */
+    public void watchDescriptors(String node, BooleanSupplier shortage) {
+        self = node;
+        lacksDescriptors = shortage;
+    }
 
     public void set(String node, boolean isFull) {
         if (isFull) {
@@ -36,6 +47,10 @@ public final class FullNodes {
     /** Null if the command may go to the shard. */
     @Nullable
     OverloadedException refusal(ShardRoute shard, Command command) {
+        if (lacksDescriptors.getAsBoolean() && stores(command)) {
+            return new OverloadedException(
+                    "node " + self + " refuses writes for now. " + FileErrors.DESCRIPTOR_ADVICE + ".", RETRY_AFTER);
+        }
         if (full.isEmpty() || !stores(command)) {
             return null;
         }

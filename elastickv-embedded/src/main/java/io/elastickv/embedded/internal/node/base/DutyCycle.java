@@ -12,6 +12,9 @@ public final class DutyCycle {
      */
     private static final long STRETCH_NANOS = 1_000_000;
 
+    /** A step that took very long was blocked rather than busy, and must not delay the job as long again. */
+    private static final long MAX_PAUSE_NANOS = 1_000_000_000;
+
     private final LongSupplier nanos;
     private final LongConsumer sleep;
     private volatile int pauses;
@@ -50,7 +53,7 @@ public final class DutyCycle {
                 }
                 long worked = nanos.getAsLong() - began;
                 if (worked >= STRETCH_NANOS) {
-                    sleep.accept(times * worked);
+                    sleep.accept(Math.min(times * worked, MAX_PAUSE_NANOS));
                     began = nanos.getAsLong();
                 }
             }

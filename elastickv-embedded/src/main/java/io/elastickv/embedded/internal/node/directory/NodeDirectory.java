@@ -3,7 +3,9 @@ package io.elastickv.embedded.internal.node.directory;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.files.DirectoryLock;
 import io.elastickv.embedded.internal.files.DirectoryLostException;
+import io.elastickv.embedded.internal.files.FileErrors;
 import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.files.WaitingFiles;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -44,6 +46,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
 
     private static final String KIND = "elastickv-node";
     private static final int VERSION = 2;
+    private static final String WRITABLE = "it must be a directory that this process can write to";
     private static final String START_EMPTY =
             "restore it from a backup, or give the node an empty directory: it then comes back as a new member";
     private static final Pattern NODE_ID = Pattern.compile("[0-9a-f]{32}");
@@ -52,7 +55,8 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
     private final Path directory;
     private final String name;
     private final DirectoryLock lock;
-    private final NodeFiles files;
+    private final WaitingFiles files;
+    private final WaitingFiles logFiles;
     private final String nodeId;
     private final long incarnation;
     private int savedVersion;
@@ -63,7 +67,8 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         this.directory = directory;
         this.name = name;
         this.lock = lock;
-        this.files = lock.guard(NodeFiles.system());
+        this.files = new WaitingFiles(lock.guard(NodeFiles.system()), name);
+        this.logFiles = new WaitingFiles(lock.guard(NodeFiles.system()), name);
         this.nodeId = identity.nodeId;
         this.incarnation = identity.incarnation;
         this.savedVersion = version;
@@ -95,7 +100,10 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
             throw new IllegalStateException(
                     "dataDirectory = " + directory + ": cannot be used ("
                             + (e instanceof AccessDeniedException ? "no permission" : e.toString())
-                            + "); it must be a directory that this process can write to",
+                            + "); "
+                            + (e instanceof AccessDeniedException
+                                    ? WRITABLE
+                                    : FileErrors.advice(e).orElse(WRITABLE)),
                     e);
         } catch (RuntimeException e) {
             closeQuietly(lock);
@@ -218,6 +226,25 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         return files;
     }
 
+    /** Returns the same files for the write-ahead log, so that a stalled log can be told from a stalled checkpoint. */
+    NodeFiles logFiles() {
+        return logFiles;
+    }
+
+    /**
+     * Sets whether file operations wait for a free descriptor. They wait only while the node runs, because a start or a
+     * close must not hang.
+     */
+    public void waitForDescriptors(boolean wait) {
+        files.setEnabled(wait);
+        logFiles.setEnabled(wait);
+    }
+
+    /** Returns whether any operation in this directory is waiting for a free file descriptor. */
+    public boolean isWaitingForDescriptor() {
+        return files.isWaitingForDescriptor() || logFiles.isWaitingForDescriptor();
+    }
+
     /**
      * Sees to it that nobody else gets the directory; to be called every now and then.
      *
@@ -270,8 +297,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
             }
             layout = ClusterLayout.ofText(Files.readString(file));
         } catch (IOException | IllegalArgumentException e) {
-            throw new IllegalStateException(
-                    "file " + file + ": " + e.getMessage() + "; copy it from another member of the cluster", e);
+            throw new IllegalStateException(unreadable(file, e, "copy it from another member of the cluster"), e);
         }
         if (layout.member(name).isEmpty()) {
             throw new IllegalStateException("dataDirectory = " + directory + ": its cluster has no member named " + name
@@ -329,7 +355,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                 replicasFormat = HeldReplicas.NEWEST_VERSION;
             }
         } catch (IOException | IllegalArgumentException e) {
-            throw new IllegalStateException("file " + file + ": " + e.getMessage() + "; " + START_EMPTY, e);
+            throw new IllegalStateException(unreadable(file, e, START_EMPTY), e);
         }
         if (!replicas.nodeId().equals(nodeId) || !replicas.clusterId().equals(layout.clusterIdText())) {
             throw new IllegalStateException("file " + file + ": of directory " + replicas.nodeId() + " in cluster "
@@ -369,6 +395,12 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         } catch (UncheckedIOException e) {
             LOG.debug("dataDirectory = {}: its format is raised with the next change of the catalog", directory, e);
         }
+    }
+
+    /** Describes a failed read. The advice for a damaged file is given only if the error has no other explanation. */
+    private static String unreadable(Path file, Exception error, String adviceIfDamaged) {
+        return "file " + file + ": " + error.getMessage() + "; "
+                + FileErrors.advice(error).orElse(adviceIfDamaged);
     }
 
     private void save(String file, String text) {

@@ -56,7 +56,7 @@ public record NodeDisk(
             return new NodeDisk(
                     directory,
                     NodeLog.open(NodeLogOptions.of(directory.wal(), config.name())
-                            .withFiles(directory.files())
+                            .withFiles(directory.logFiles())
                             .withDurability(Durability.valueOf(
                                     config.storage().durability().name()))
                             .withSegmentBytes(config.storage().segmentBytes())));

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.files.FileErrors;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.StartingPoint;
@@ -21,6 +22,7 @@ import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -246,6 +248,14 @@ public final class ShardRecovery {
                 machine.install(machine.load(checkpoints, manifest), Runnable::run);
                 return manifest;
             } catch (IOException | RuntimeException e) {
+                Optional<String> advice = FileErrors.advice(e);
+                if (advice.isPresent()) {
+                    // The checkpoint is not damaged, so the replica must not continue as if it had lost its state.
+                    throw new IllegalStateException(
+                            GroupName.of(group) + ": a checkpoint cannot be read: " + e.getMessage() + ". "
+                                    + advice.get() + ".",
+                            e);
+                }
                 LOG.warn(
                         "{}: the checkpoint as of entry {} cannot be used: {}",
                         GroupName.of(group),

@@ -103,6 +103,13 @@ final class Progress {
         return caughtUp && reachable && state == State.REPLICATE && nowNanos - catchUpStartNanos < timeoutNanos;
     }
 
+    /** Returns whether the follower has received entries, but has not made them durable within {@code timeoutNanos}. */
+    boolean isDiskStalled(long timeoutNanos, long nowNanos) {
+        return matchIndex < catchUpTarget
+                && window.arrivedIndex() >= catchUpTarget
+                && nowNanos - catchUpStartNanos >= timeoutNanos;
+    }
+
     void probeFrom(long next) {
         state = State.PROBE;
         nextIndex = next;

@@ -408,7 +408,10 @@ public final class RaftCore {
         }
         if (s.election.isLeader() && !to.equals(s.config.self())) {
             wake();
-            leader.transfer(to);
+            // A transfer to a member with a stalled disk cannot finish, and would block proposals until it times out.
+            if (!s.replication.peer(s.members.ordinal(to)).isDiskStalled(s.config.electionTimeoutNanos(), s.nowNanos)) {
+                leader.transfer(to);
+            }
         }
     }
 

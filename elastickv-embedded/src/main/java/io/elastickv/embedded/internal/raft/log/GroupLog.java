@@ -42,6 +42,11 @@ public final class GroupLog {
         this.log = log;
     }
 
+    /** Returns whether the node's log is {@linkplain NodeLog#isStalled stalled}. */
+    public boolean isStalled() {
+        return log.isStalled();
+    }
+
     public int groupId() {
         return groupId;
     }

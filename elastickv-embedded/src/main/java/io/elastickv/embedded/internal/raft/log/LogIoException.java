@@ -1,10 +1,9 @@
 package io.elastickv.embedded.internal.raft.log;
 
 import io.elastickv.embedded.internal.files.DirectoryLostException;
+import io.elastickv.embedded.internal.files.FileErrors;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
-import java.util.Locale;
 
 /** The disk refused: full, not permitted, broken. The message says what to do. */
 public final class LogIoException extends LogException {
@@ -28,20 +27,9 @@ public final class LogIoException extends LogException {
     }
 
     private static String remedy(IOException cause) {
-        // Java has no errno: the text of strerror is all there is.
-        String text = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
-        if (text.contains("no space left") || text.contains("quota exceeded")) {
-            return "Free space on this file system, then restart the node: nothing acknowledged is lost.";
-        }
-        if (cause instanceof AccessDeniedException
-                || text.contains("permission denied")
-                || text.contains("read-only file system")) {
-            return "Give the process write permission to the directory, then restart the node.";
-        }
-        if (text.contains("too many open files")) {
-            return "Raise the limit of open files, then restart the node.";
-        }
-        return "Check the disk and the system's log, then restart the node: nothing acknowledged is lost"
-                + " unless the disk lost it.";
+        return FileErrors.advice(cause)
+                .map(advice -> advice + ", then restart the node: nothing acknowledged is lost.")
+                .orElse("Check the disk and the system's log, then restart the node: nothing acknowledged is lost"
+                        + " unless the disk lost it.");
     }
 }

@@ -166,6 +166,11 @@ public final class NodeLog implements AutoCloseable {
         return failure.get() != null;
     }
 
+    /** Returns whether the log makes no progress because the process has no free file descriptor. */
+    public boolean isStalled() {
+        return options.files().isWaitingForDescriptor();
+    }
+
     /**
      * Sets who is told once why the log is poisoned, also if nobody waits for what cannot be written; on the log's
      * threads, at once if it is poisoned already. Must neither block nor throw.

@@ -71,6 +71,17 @@ final class RaftUnderLoadTest {
     }
 
     @Test
+    void aTransferToAMemberWithAStalledDiskDoesNotBlockProposals() {
+        c.holdWrites("n3");
+        c.propose("n1", "a");
+        readFor(1_200, TimeoutNow.class);
+
+        c.core("n1").transferLeadership("n3");
+
+        assertThat(c.propose("n1", "b")).isInstanceOf(Proposal.Accepted.class);
+    }
+
+    @Test
     void messagesThatOvertakeALargeAppendCauseNoRetransmission() {
         c.propose("n1", LARGE);
         List<Mail> delayed = c.take("n1", "n3");

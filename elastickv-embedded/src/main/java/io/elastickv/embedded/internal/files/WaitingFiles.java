@@ -1,0 +1,135 @@
+package io.elastickv.embedded.internal.files;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Waits for a free file descriptor instead of failing. The node shares its descriptors with the application, so a
+ * shortage says nothing about the disk and usually ends by itself. An open that fails has changed nothing, which makes
+ * it safe to repeat. Thread-safe.
+ */
+public final class WaitingFiles implements NodeFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(WaitingFiles.class);
+    private static final long PAUSE_NANOS = 20_000_000;
+
+    private interface Attempt<T> {
+        T run() throws IOException;
+    }
+
+    private final NodeFiles files;
+    private final String node;
+    private final AtomicInteger waitingThreads = new AtomicInteger();
+    private volatile boolean enabled;
+
+    /** Wraps {@code files}. A shortage is reported as an error until {@link #setEnabled} is called. */
+    public WaitingFiles(NodeFiles files, String node) {
+        this.files = files;
+        this.node = node;
+        // Loading a class can itself need a descriptor, so this class must be loaded before a shortage begins.
+        FileErrors.isDescriptorShortage(new IOException());
+    }
+
+    /** Turns waiting on or off. Turning it off releases the waiting threads with the original error. */
+    public void setEnabled(boolean value) {
+        enabled = value;
+    }
+
+    @Override
+    public boolean isWaitingForDescriptor() {
+        return waitingThreads.get() > 0;
+    }
+
+    private <T> T retrying(Path path, Attempt<T> attempt) throws IOException {
+        boolean waiting = false;
+        try {
+            while (true) {
+                try {
+                    return attempt.run();
+                } catch (IOException e) {
+                    if (!enabled || Thread.currentThread().isInterrupted() || !FileErrors.isDescriptorShortage(e)) {
+                        throw e;
+                    }
+                    if (!waiting) {
+                        waiting = true;
+                        beginWaiting(path);
+                    }
+                    LockSupport.parkNanos(this, PAUSE_NANOS);
+                }
+            }
+        } finally {
+            if (waiting && waitingThreads.decrementAndGet() == 0 && enabled) {
+                LOG.info("node {} is no longer waiting for a file descriptor", node);
+            }
+        }
+    }
+
+    private void beginWaiting(Path path) {
+        if (waitingThreads.getAndIncrement() == 0) {
+            LOG.warn(
+                    "node {} cannot open {} and refuses writes for now. {}. The node then recovers without a restart.",
+                    node,
+                    path,
+                    FileErrors.DESCRIPTOR_ADVICE);
+        }
+    }
+
+    @Override
+    public void createDirectories(Path directory) throws IOException {
+        Path parent = directory.toAbsolutePath().getParent();
+        if (parent != null && !files.exists(parent)) {
+            createDirectories(parent);
+        }
+        try {
+            files.createDirectories(directory);
+        } catch (IOException e) {
+            if (parent == null || !files.exists(directory) || !FileErrors.isDescriptorShortage(e)) {
+                throw e;
+            }
+            // The directory was created, but its parent could not be opened for the sync.
+            forceDirectory(parent);
+        }
+    }
+
+    @Override
+    public List<String> list(Path directory) throws IOException {
+        return retrying(directory, () -> files.list(directory));
+    }
+
+    @Override
+    public NodeFile openForWriting(Path file) throws IOException {
+        return retrying(file, () -> files.openForWriting(file));
+    }
+
+    @Override
+    public NodeFile openForReading(Path file) throws IOException {
+        return retrying(file, () -> files.openForReading(file));
+    }
+
+    @Override
+    public void forceDirectory(Path directory) throws IOException {
+        retrying(directory, () -> {
+            files.forceDirectory(directory);
+            return directory;
+        });
+    }
+
+    @Override
+    public void delete(Path file) throws IOException {
+        files.delete(file);
+    }
+
+    @Override
+    public void move(Path file, Path target) throws IOException {
+        files.move(file, target);
+    }
+
+    @Override
+    public boolean exists(Path path) throws IOException {
+        return files.exists(path);
+    }
+}
