@@ -4,47 +4,118 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.util.Objects;
 import java.util.ServiceLoader;
 import java.util.function.Function;
 
-/** Common {@link Codec}s. */
+/**
+ * Factory methods for common {@link Codec}s.
+ *
+ * <pre>{@code
+ * var users = node.map("users", Codecs.utf8(), Codecs.json(User.class));
+ * var orders = node.map("orders", Codecs.jsonKey(OrderId.class), Codecs.json(Order.class));
+ * }</pre>
+ */
 public final class Codecs {
-    /** What {@link #json} looks for with {@link ServiceLoader}. */
+    /** The service that implements {@link #json}. The implementation is found with {@link ServiceLoader}. */
     public interface JsonProvider {
-        /** A codec of that class. */
+        /**
+         * Creates a JSON codec.
+         *
+         * @param <T> the type of the objects
+         * @param type the class of the objects
+         * @return a thread-safe codec
+         */
         <T> Codec<T> codec(Class<T> type);
     }
 
     private Codecs() {}
 
-    /** Text, as Redis clients write it. */
+    /**
+     * Returns a codec that stores strings as UTF-8, the form that Redis clients use. Like {@link String#getBytes}, the
+     * codec replaces an unpaired surrogate with a question mark. Decoding rejects malformed UTF-8.
+     *
+     * @return a codec for strings
+     */
     public static Codec<String> utf8() {
         return of("String", Bytes::utf8, Codecs::strictUtf8);
     }
 
-    /** Decimal text, which {@link KeyValueStore#increment} understands. */
+    /**
+     * Returns a codec that stores numbers as decimal text, the form that {@link KeyValueStore#increment} uses.
+     *
+     * @return a codec for 64-bit integers
+     */
     public static Codec<Long> int64() {
         return of("Long", number -> Bytes.utf8(number.toString()), bytes -> Long.valueOf(bytes.toUtf8()));
     }
 
-    /** The bytes themselves. */
+    /**
+     * Returns a codec that stores bytes unchanged.
+     *
+     * @return a codec for bytes
+     */
     public static Codec<Bytes> bytes() {
         return of("Bytes", bytes -> bytes, bytes -> bytes);
     }
 
     /**
-     * JSON of a record or a bean, without annotations.
+     * Returns a codec that stores records and beans as JSON. The classes need no annotations. The codec reads each
+     * encoded value back, and throws {@link IllegalArgumentException} if the value is unreadable or has lost data.
      *
-     * @throws IllegalStateException if the module elastickv-codecs is missing
+     * <p>Use {@link #jsonKey} for the keys of a new map. With this codec, the braces of a key act as a
+     * {@linkplain KeySlot hash tag}, so keys that contain a nested object can all end up in one slot.
+     *
+     * @param <T> the type of the objects
+     * @param type the class of the objects
+     * @return a JSON codec
+     * @throws IllegalStateException if the module {@code elastickv-codecs} is not on the class path
      */
     public static <T> Codec<T> json(Class<T> type) {
         return ServiceLoader.load(JsonProvider.class, Codecs.class.getClassLoader())
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException("Codecs.json needs io.elastickv:elastickv-codecs"))
+                .orElseThrow(() -> new IllegalStateException("No JSON provider was found for Codecs.json."
+                        + " Add io.elastickv:elastickv-codecs to the class path."))
                 .codec(type);
     }
 
-    /** A codec of two functions. */
+    /**
+     * Returns a JSON codec for keys that spreads the keys over all slots. This method is a shortcut for
+     * {@code withoutHashTag(json(type))}. The codec does not find keys that were written with {@link #json}.
+     *
+     * @param <T> the type of the keys
+     * @param type the class of the keys
+     * @return a JSON codec for keys
+     * @throws IllegalStateException if the module {@code elastickv-codecs} is not on the class path
+     */
+    public static <T> Codec<T> jsonKey(Class<T> type) {
+        return withoutHashTag(json(type));
+    }
+
+    /**
+     * Returns a codec for keys whose slot depends on the whole key, even if the encoded key contains braces. The
+     * returned codec writes an empty {@linkplain KeySlot hash tag} (<code>{}</code>) followed by the bytes of
+     * {@code codec}, so it does not find keys that were written with {@code codec} alone.
+     *
+     * @param <T> the type of the keys
+     * @param codec the codec to wrap
+     * @return a codec whose keys have no hash tag
+     */
+    public static <T> Codec<T> withoutHashTag(Codec<T> codec) {
+        Objects.requireNonNull(codec, "codec");
+        return of(
+                codec.typeName(), key -> addEmptyTag(codec.encode(key)), bytes -> codec.decode(removeEmptyTag(bytes)));
+    }
+
+    /**
+     * Creates a codec from two thread-safe functions.
+     *
+     * @param <T> the type of the objects
+     * @param typeName the name of the type, for use in error messages
+     * @param encoder converts an object to bytes
+     * @param decoder converts bytes to an object, and throws an unchecked exception if the bytes are invalid
+     * @return a codec that calls the functions
+     */
     public static <T> Codec<T> of(String typeName, Function<T, Bytes> encoder, Function<Bytes, T> decoder) {
         return new OfFunctions<>(typeName, encoder, decoder);
     }
@@ -62,11 +133,26 @@ public final class Codecs {
         }
     }
 
+    private static Bytes addEmptyTag(Bytes key) {
+        return Bytes.copyOf(ByteBuffer.allocate(2 + key.length())
+                .put((byte) '{')
+                .put((byte) '}')
+                .put(key.array)
+                .array());
+    }
+
+    private static Bytes removeEmptyTag(Bytes key) {
+        if (key.length() < 2 || key.byteAt(0) != '{' || key.byteAt(1) != '}') {
+            throw new IllegalArgumentException("The key does not start with {}, so another codec wrote it.");
+        }
+        return Bytes.copyOf(key.array, 2, key.length() - 2);
+    }
+
     private static String strictUtf8(Bytes bytes) {
         try {
             return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes.array)).toString();
         } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException("not UTF-8", e);
+            throw new IllegalArgumentException("The bytes are not UTF-8.", e);
         }
     }
 }

@@ -3,9 +3,9 @@ package io.elastickv.codecs;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
 
-/** What {@link Codecs#json} finds. */
+/** Implements {@link Codecs#json} with Jackson. Applications do not need to use this class directly. */
 public final class JacksonProvider implements Codecs.JsonProvider {
-    /** For {@link java.util.ServiceLoader}. */
+    /** Creates the provider. {@link java.util.ServiceLoader} calls this constructor. */
     public JacksonProvider() {}
 
     @Override

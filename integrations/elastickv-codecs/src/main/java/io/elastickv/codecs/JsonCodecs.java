@@ -1,51 +1,88 @@
 package io.elastickv.codecs;
 
-import static java.util.Objects.requireNonNull;
-
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
-import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.concurrent.atomic.AtomicBoolean;
 
-/** JSON by Jackson. The codecs are thread-safe. */
+/**
+ * Creates thread-safe codecs that store objects as JSON with Jackson.
+ *
+ * <pre>{@code
+ * Codec<List<User>> users = JsonCodecs.of(new TypeReference<List<User>>() {});
+ * }</pre>
+ *
+ * <p>A codec reads each encoded value back, and throws {@link IllegalArgumentException} if the value is unreadable or
+ * differs from the original. With a custom mapper, the codec compares only the classes of the objects, because the
+ * mapper may change values on purpose.
+ *
+ * <p>For the keys of a new map, wrap the codec in {@link Codecs#withoutHashTag}.
+ */
 public final class JsonCodecs {
-    private static final ObjectMapper DEFAULT = mapperBuilder().build();
+    private static final JsonClasses DEFAULT = new JsonClasses(mapperBuilder().build(), true);
 
     private JsonCodecs() {}
-    /** The same as {@link Codecs#json}. */
+    /**
+     * Returns a codec with the default settings. The codec is the same as that of {@link Codecs#json}.
+     *
+     * @param <T> the type of the objects
+     * @param type the class of the objects
+     * @return a JSON codec
+     */
     public static <T> Codec<T> of(Class<T> type) {
-        return of(DEFAULT, type);
+        return new JsonCodec<>(DEFAULT, DEFAULT.mapper().constructType(type));
     }
-    /** For a generic type. */
+    /**
+     * Returns a codec for a generic type, with the default settings.
+     *
+     * @param <T> the type of the objects
+     * @param type the generic type of the objects
+     * @return a JSON codec
+     */
     public static <T> Codec<T> of(TypeReference<T> type) {
-        return of(DEFAULT, type);
+        return new JsonCodec<>(DEFAULT, DEFAULT.mapper().constructType(type));
     }
-    /** With one's own mapper, which is used as it is. */
+    /**
+     * Returns a codec that uses a custom mapper. The codec does not change the mapper's configuration.
+     *
+     * @param <T> the type of the objects
+     * @param mapper the mapper that writes and reads the JSON
+     * @param type the class of the objects
+     * @return a JSON codec
+     */
     public static <T> Codec<T> of(ObjectMapper mapper, Class<T> type) {
-        return codec(mapper, mapper.constructType(type));
+        return new JsonCodec<>(new JsonClasses(mapper, false), mapper.constructType(type));
     }
-    /** For a generic type, with one's own mapper. */
+    /**
+     * Returns a codec for a generic type that uses a custom mapper. The codec does not change the mapper's
+     * configuration.
+     *
+     * @param <T> the type of the objects
+     * @param mapper the mapper that writes and reads the JSON
+     * @param type the generic type of the objects
+     * @return a JSON codec
+     */
     public static <T> Codec<T> of(ObjectMapper mapper, TypeReference<T> type) {
-        return codec(mapper, mapper.constructType(type));
+        return new JsonCodec<>(new JsonClasses(mapper, false), mapper.constructType(type));
     }
-    /** The default settings, to add to: properties, maps and sets sorted, times as ISO text, unknown fields skipped. */
+    /**
+     * Returns a builder with the default settings, as a starting point for a custom mapper. The settings sort
+     * properties, maps and sets, write times as ISO 8601 text, and skip unknown properties when reading.
+     *
+     * @return a new builder
+     */
     public static JsonMapper.Builder mapperBuilder() {
         return JsonMapper.builder()
                 .addModules(new Jdk8Module(), new JavaTimeModule())
                 .addModule(new SimpleModule("elastickv-sorted-sets").setSerializerModifier(new SortedSets()))
+                .addModule(new SimpleModule("elastickv-sorted-maps").setSerializerModifier(new SortedMaps()))
                 .addModule(new SimpleModule("elastickv-records").setSerializerModifier(new RecordComponents()))
                 .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
                 .disable(MapperFeature.SORT_CREATOR_PROPERTIES_FIRST)
@@ -56,38 +93,5 @@ public final class JsonCodecs {
                 .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-    }
-
-    private static <T> Codec<T> codec(ObjectMapper mapper, JavaType type) {
-        var writer = mapper.writerFor(type);
-        var reader = mapper.readerFor(type);
-        var readable = new AtomicBoolean();
-        return Codecs.of(
-                type.toCanonical(),
-                value -> {
-                    try {
-                        byte[] json = writer.writeValueAsBytes(value);
-                        // Jackson writes classes that it cannot make; better to hear of it before they are stored.
-                        if (!readable.get()) {
-                            readable.set(reader.readValue(json) != null);
-                        }
-                        return Bytes.copyOf(json);
-                    } catch (InvalidDefinitionException e) {
-                        throw new IllegalArgumentException(
-                                type.toCanonical()
-                                        + " cannot be kept as JSON without Jackson's annotations, because of "
-                                        + e.getType(),
-                                e);
-                    } catch (IOException e) {
-                        throw new IllegalArgumentException("cannot write a " + type.toCanonical(), e);
-                    }
-                },
-                bytes -> {
-                    try {
-                        return requireNonNull(reader.<T>readValue(bytes.toByteArray()), "JSON's null is no value");
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                });
     }
 }

@@ -6,18 +6,34 @@ import com.esotericsoftware.kryo.Kryo;
 import com.esotericsoftware.kryo.io.Input;
 import com.esotericsoftware.kryo.io.Output;
 import com.esotericsoftware.kryo.util.Pool;
-import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
-import io.elastickv.api.Codecs;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Compact bytes by Kryo, which the application adds to its dependencies. */
+/**
+ * Creates thread-safe codecs that store objects in the compact binary format of Kryo. The application must add
+ * {@code com.esotericsoftware:kryo} to its dependencies.
+ *
+ * <pre>{@code
+ * Codec<User> users = KryoCodecs.of(User.class, Address.class);
+ * }</pre>
+ *
+ * <p>A codec reads each encoded value back, and throws {@link IllegalArgumentException} if the value is unreadable. For
+ * the keys of a new map, wrap the codec in {@link Codecs#withoutHashTag}.
+ */
 public final class KryoCodecs {
     private static final int FIRST_BUFFER_BYTES = 256;
 
     private KryoCodecs() {}
-    /** A thread-safe codec. Only these classes and primitives are read; all nodes must name them in the same order. */
+    /**
+     * Returns a codec that accepts only the given classes, strings and primitives. All nodes must list the same classes
+     * in the same order.
+     *
+     * @param <T> the type of the objects
+     * @param type the class of the objects
+     * @param contained the other classes that occur inside the objects
+     * @return a Kryo codec
+     */
     public static <T> Codec<T> of(Class<T> type, Class<?>... contained) {
         List<Class<?>> others = List.of(contained);
         return of(type, () -> {
@@ -28,7 +44,12 @@ public final class KryoCodecs {
         });
     }
     /**
-     * With one's own settings. An instance serves one thread at a time, so the factory must make a new one each time.
+     * Returns a codec that uses custom Kryo settings.
+     *
+     * @param <T> the type of the objects
+     * @param type the class of the objects
+     * @param factory creates a new Kryo instance on each call, because an instance is not thread-safe
+     * @return a Kryo codec
      */
     public static <T> Codec<T> of(Class<T> type, Supplier<Kryo> factory) {
         Pool<Kryo> pool = new Pool<>(true, false, 2 * Runtime.getRuntime().availableProcessors()) {
@@ -37,21 +58,22 @@ public final class KryoCodecs {
                 return factory.get();
             }
         };
-        // An instance that has thrown is not given back, as it may be in the middle of an object.
-        return Codecs.of(
+        // An instance that has thrown an exception is not returned to the pool, because it may still hold the state of
+        // an unfinished object.
+        return new BinaryCodec<>(
                 type.getName(),
                 value -> {
                     Kryo kryo = pool.obtain();
                     Output out = new Output(FIRST_BUFFER_BYTES, -1);
                     kryo.writeClassAndObject(out, value);
                     pool.free(kryo);
-                    return Bytes.copyOf(out.getBuffer(), 0, out.position());
+                    return out.toBytes();
                 },
                 bytes -> {
                     Kryo kryo = pool.obtain();
-                    Object value = kryo.readClassAndObject(new Input(bytes.toByteArray()));
+                    Object value = kryo.readClassAndObject(new Input(bytes));
                     pool.free(kryo);
-                    return type.cast(requireNonNull(value, "null is no value"));
+                    return type.cast(requireNonNull(value, "The stored object is null."));
                 });
     }
 }

@@ -3,29 +3,43 @@ package io.elastickv.codecs;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
-import io.elastickv.api.Codecs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Messages of Protobuf, which the application adds to its dependencies. */
+/**
+ * Creates thread-safe codecs for Protobuf messages. The application must add {@code com.google.protobuf:protobuf-java}
+ * to its dependencies.
+ *
+ * <pre>{@code
+ * Codec<User> users = ProtobufCodecs.of(User.getDefaultInstance());
+ * }</pre>
+ *
+ * <p>A codec parses each encoded value, and throws {@link IllegalArgumentException} if the value is unreadable. For the
+ * keys of a new map, wrap the codec in {@link Codecs#withoutHashTag}.
+ */
 public final class ProtobufCodecs {
     private ProtobufCodecs() {}
-    /** A thread-safe codec of the type of {@code prototype}, such as {@code User.getDefaultInstance()}. */
+    /**
+     * Returns a codec for one message type.
+     *
+     * @param <T> the message type
+     * @param prototype any message of the type, such as {@code User.getDefaultInstance()}
+     * @return a Protobuf codec
+     */
     public static <T extends MessageLite> Codec<T> of(T prototype) {
-        @SuppressWarnings("unchecked") // The parser of a message gives messages of its type.
+        @SuppressWarnings("unchecked") // The parser of a message returns messages of the same type.
         Parser<T> parser = (Parser<T>) prototype.getParserForType();
-        return Codecs.of(prototype.getClass().getName(), ProtobufCodecs::encode, bytes -> {
+        return new BinaryCodec<T>(prototype.getClass().getName(), ProtobufCodecs::encode, bytes -> {
             try {
-                return parser.parseFrom(bytes.toByteArray());
+                return parser.parseFrom(bytes);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
         });
     }
 
-    private static Bytes encode(MessageLite message) {
+    private static byte[] encode(MessageLite message) {
         byte[] bytes = new byte[message.getSerializedSize()];
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         out.useDeterministicSerialization();
@@ -34,6 +48,6 @@ public final class ProtobufCodecs {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return Bytes.copyOf(bytes);
+        return bytes;
     }
 }

@@ -8,7 +8,10 @@ import java.lang.reflect.RecordComponent;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Writes only the components of a record, and what is annotated: a helper such as {@code getFirst()} is no state. */
+/**
+ * Writes only the components of a record and its annotated methods. Jackson would otherwise treat a helper method such
+ * as {@code getFirst()} as a property.
+ */
 final class RecordComponents extends BeanSerializerModifier {
     private static final long serialVersionUID = 1L;
 

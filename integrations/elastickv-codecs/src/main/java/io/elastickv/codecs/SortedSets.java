@@ -20,15 +20,17 @@ import com.fasterxml.jackson.databind.type.CollectionType;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import java.io.IOException;
 import java.io.StringWriter;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
-import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Writes sets in the order of their elements' JSON. That of {@code Set.of} differs from one JVM to the next. */
+/** Writes the elements of a set sorted by their JSON, because the iteration order of a set can differ between JVMs. */
 final class SortedSets extends BeanSerializerModifier {
     private static final long serialVersionUID = 1L;
     private static final JsonFactory JSON = new JsonFactory();
@@ -37,19 +39,27 @@ final class SortedSets extends BeanSerializerModifier {
     public JsonSerializer<?> modifyCollectionSerializer(
             SerializationConfig config, CollectionType type, BeanDescription description, JsonSerializer<?> usual) {
         if (type.isTypeOrSubTypeOf(EnumSet.class)) {
-            // Its own serializer takes no other collection, and it must be written as any equal set is.
-            return new Sorting(new CollectionSerializer(type.getContentType(), false, null, null));
+            // The EnumSet serializer does not accept a sorted list, and equal sets must produce equal JSON.
+            return new Sorting(new CollectionSerializer(type.getContentType(), false, null, null), null);
         }
         boolean plain = usual instanceof CollectionSerializer || usual instanceof StringCollectionSerializer;
-        return plain && type.isTypeOrSubTypeOf(Set.class) ? new Sorting(usual) : usual;
+        return plain && type.isTypeOrSubTypeOf(Set.class) ? new Sorting(usual, null) : usual;
     }
+
+    /**
+     * The JSON of the set elements that one write has sorted so far. Without this cache, each level of nested sets
+     * would double the work, because an element is written once for sorting and once for the output.
+     */
+    private record Texts(IdentityHashMap<@Nullable BeanProperty, Map<Object, String>> byProperty) {}
 
     private static final class Sorting extends ContainerSerializer<Set<?>> implements ContextualSerializer {
         private final JsonSerializer<Object> usual;
+        private final @Nullable BeanProperty property;
 
-        @SuppressWarnings("unchecked") // It is one that takes any collection.
-        Sorting(JsonSerializer<?> usual) {
+        @SuppressWarnings("unchecked") // The wrapped serializer accepts any collection.
+        Sorting(JsonSerializer<?> usual, @Nullable BeanProperty property) {
             super(Set.class, false);
+            this.property = property;
             this.usual = (JsonSerializer<Object>) usual;
         }
 
@@ -70,13 +80,15 @@ final class SortedSets extends BeanSerializerModifier {
 
         @Override
         protected ContainerSerializer<?> _withValueTypeSerializer(TypeSerializer types) {
-            return usual instanceof ContainerSerializer<?> it ? new Sorting(it.withValueTypeSerializer(types)) : this;
+            return usual instanceof ContainerSerializer<?> it
+                    ? new Sorting(it.withValueTypeSerializer(types), property)
+                    : this;
         }
 
         @Override
         public JsonSerializer<?> createContextual(SerializerProvider provider, BeanProperty property)
                 throws JsonMappingException {
-            return new Sorting(provider.handlePrimaryContextualization(usual, property));
+            return new Sorting(provider.handlePrimaryContextualization(usual, property), property);
         }
 
         @Override
@@ -86,30 +98,41 @@ final class SortedSets extends BeanSerializerModifier {
 
         @Override
         public void serialize(Set<?> set, JsonGenerator out, SerializerProvider provider) throws IOException {
-            Map<Object, String> texts = new HashMap<>();
-            for (Object element : set) {
-                var text = new StringWriter();
-                try (JsonGenerator alone = JSON.createGenerator(text).setCodec(out.getCodec())) {
-                    // A provider of its own, as one remembers which objects with ids it has written.
-                    var fresh = out.getCodec() instanceof ObjectMapper mapper
-                            ? mapper.getSerializerProviderInstance()
-                            : provider;
-                    usual.serialize(Collections.singleton(element), alone, fresh);
+            List<Object> elements = new ArrayList<>(set);
+            if (elements.size() > 1) {
+                Texts texts = provider.getAttribute(Texts.class) instanceof Texts known
+                        ? known
+                        : new Texts(new IdentityHashMap<>());
+                provider.setAttribute(Texts.class, texts);
+                Map<Object, String> own = texts.byProperty.computeIfAbsent(property, any -> new IdentityHashMap<>());
+                for (Object element : elements) {
+                    if (!own.containsKey(element)) {
+                        own.put(element, textOf(element, out, provider, texts));
+                    }
                 }
-                texts.put(element, text.toString());
+                elements.sort(Comparator.comparing(element -> own.getOrDefault(element, "")));
             }
-            usual.serialize(
-                    set.stream()
-                            .sorted(Comparator.comparing(element -> texts.getOrDefault(element, "")))
-                            .toList(),
-                    out,
-                    provider);
+            usual.serialize(elements, out, provider);
+        }
+
+        private String textOf(Object element, JsonGenerator out, SerializerProvider provider, Texts texts)
+                throws IOException {
+            var text = new StringWriter();
+            try (JsonGenerator alone = JSON.createGenerator(text).setCodec(out.getCodec())) {
+                // A provider remembers which objects with ids it has written, so the trial needs a provider of its own.
+                var fresh = out.getCodec() instanceof ObjectMapper mapper
+                        ? mapper.getSerializerProviderInstance()
+                        : provider;
+                fresh.setAttribute(Texts.class, texts);
+                usual.serialize(Collections.singleton(element), alone, fresh);
+            }
+            return text.toString();
         }
 
         @Override
         public void serializeWithType(Set<?> set, JsonGenerator out, SerializerProvider provider, TypeSerializer types)
                 throws IOException {
-            // The class of the set is written too, so it cannot be replaced by a sorted list.
+            // The JSON includes the class of the set, so a sorted list cannot replace the set.
             usual.serializeWithType(set, out, provider, types);
         }
     }

@@ -1,4 +1,4 @@
-/** Codecs for JSON, Kryo and Protobuf. */
+/** Provides codecs for JSON, Kryo and Protobuf. */
 @NullMarked
 package io.elastickv.codecs;
 

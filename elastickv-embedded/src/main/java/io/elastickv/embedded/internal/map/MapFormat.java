@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.watch.Decoder;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 
-/** How the entries of one map are keys and values of the store. */
+/** Converts between the entries of one map and the keys and values of the store. */
 public final class MapFormat<K, V> implements Decoder<K, V> {
     private static final int MAX_NAME_LENGTH = 256;
     private static final int SHOWN_KEY_BYTES = 100;
@@ -22,7 +22,8 @@ public final class MapFormat<K, V> implements Decoder<K, V> {
 
     public MapFormat(String name, Codec<K> keys, Codec<V> values) {
         if (name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
-            throw ApiMapping.invalid("name of " + name.length() + " characters: a map's has 1 to " + MAX_NAME_LENGTH);
+            throw ApiMapping.invalid("The map name has " + name.length() + " characters. Use a name of 1 to "
+                    + MAX_NAME_LENGTH + " characters.");
         }
         this.name = name;
         this.prefix = ReservedKeys.mapPrefix(name);
@@ -31,7 +32,7 @@ public final class MapFormat<K, V> implements Decoder<K, V> {
     }
 
     Bytes storeKey(K key) {
-        byte[] encoded = UnsafeBytes.array(keys.encode(Objects.requireNonNull(key, "key")));
+        byte[] encoded = UnsafeBytes.array(keys.encodeKey(Objects.requireNonNull(key, "key")));
         return UnsafeBytes.wrap(ByteBuffer.allocate(prefix.length + encoded.length)
                 .put(prefix)
                 .put(encoded)

@@ -1,0 +1,54 @@
+package io.elastickv.codecs;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
+import java.util.function.Function;
+
+/**
+ * A codec for a binary format. The codec rejects values that it could not read back and warns about hash tags in keys.
+ */
+final class BinaryCodec<T> implements Codec<T> {
+    private final String typeName;
+    private final Function<T, byte[]> writer;
+    private final Function<byte[], T> reader;
+    private final HashTagWarning warning;
+
+    BinaryCodec(String typeName, Function<T, byte[]> writer, Function<byte[], T> reader) {
+        this.typeName = typeName;
+        this.writer = writer;
+        this.reader = reader;
+        this.warning = new HashTagWarning(typeName, "Codecs.withoutHashTag");
+    }
+
+    @Override
+    public Bytes encode(T value) {
+        byte[] bytes = writer.apply(value);
+        Bytes encoded = Bytes.copyOf(bytes);
+        try {
+            T unused = reader.apply(bytes);
+        } catch (RuntimeException e) {
+            throw new IllegalArgumentException(
+                    "Cannot store this " + typeName + " because it could not be read back. See the cause for details.",
+                    e);
+        }
+        return encoded;
+    }
+
+    /** Does not read the key back, because entries that are stored under an unreadable key must stay reachable. */
+    @Override
+    public Bytes encodeKey(T key) {
+        byte[] bytes = writer.apply(key);
+        warning.checkBinary(bytes);
+        return Bytes.copyOf(bytes);
+    }
+
+    @Override
+    public T decode(Bytes bytes) {
+        return reader.apply(bytes.toByteArray());
+    }
+
+    @Override
+    public String typeName() {
+        return typeName;
+    }
+}

@@ -1,0 +1,85 @@
+package io.elastickv.codecs;
+
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Warns, once for each key type, when braces in encoded keys put different keys into the same slot. Thread-safe. */
+final class HashTagWarning {
+    private static final Logger LOG = LoggerFactory.getLogger(HashTagWarning.class);
+    private static final Set<String> REPORTED_TYPES = ConcurrentHashMap.newKeySet();
+    private static final int SUSPICIOUS_KEYS = 16;
+
+    private final String typeName;
+    private final String remedy;
+
+    // Guarded by this: the latest hash tag, and the hash codes of the different keys that had this tag.
+    private byte[] lastTag = {};
+    private final Set<Integer> keysWithLastTag = new HashSet<>();
+
+    HashTagWarning(String typeName, String remedy) {
+        this.typeName = typeName;
+        this.remedy = remedy;
+    }
+
+    /**
+     * Warns if the hash tag of a JSON key leaves out more than punctuation. The tag of a flat object is the whole key.
+     */
+    void checkJson(byte[] key) {
+        int open = indexOf(key, '{', 0);
+        int close = indexOf(key, '}', open + 1);
+        if (close == key.length || close == open + 1) {
+            return;
+        }
+        for (int i = 0; i < key.length; i++) {
+            if ((i < open || i > close) && "[]}\" \r\n".indexOf(key[i]) < 0) {
+                warn();
+                return;
+            }
+        }
+    }
+
+    /** Warns if several different keys have the same hash tag. A binary key may contain braces by harmless chance. */
+    void checkBinary(byte[] key) {
+        int open = indexOf(key, '{', 0);
+        int close = indexOf(key, '}', open + 1);
+        if (close < key.length && close > open + 1 && isShared(Arrays.copyOfRange(key, open + 1, close), key)) {
+            warn();
+        }
+    }
+
+    private synchronized boolean isShared(byte[] tag, byte[] key) {
+        if (!Arrays.equals(tag, lastTag)) {
+            lastTag = tag;
+            keysWithLastTag.clear();
+        }
+        if (keysWithLastTag.size() < SUSPICIOUS_KEYS) {
+            keysWithLastTag.add(Arrays.hashCode(key));
+        }
+        return keysWithLastTag.size() == SUSPICIOUS_KEYS;
+    }
+
+    private void warn() {
+        if (REPORTED_TYPES.add(typeName)) {
+            LOG.warn(
+                    "Encoded keys of type {} contain braces that act as a hash tag. Keys that differ only outside the"
+                            + " tag share one slot, so their data and load cannot be spread over the cluster. Use {}"
+                            + " for the keys of a new map, and copy the existing entries to that map.",
+                    typeName,
+                    remedy);
+        }
+    }
+
+    /** Returns the length of the array if the character does not occur. */
+    private static int indexOf(byte[] bytes, char wanted, int from) {
+        for (int i = from; i < bytes.length; i++) {
+            if (bytes[i] == wanted) {
+                return i;
+            }
+        }
+        return bytes.length;
+    }
+}

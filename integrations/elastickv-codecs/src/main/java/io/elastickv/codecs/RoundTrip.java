@@ -1,0 +1,280 @@
+package io.elastickv.codecs;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.elastickv.codecs.JsonClasses.Shape;
+import io.elastickv.codecs.JsonClasses.State;
+import java.lang.reflect.Modifier;
+import java.net.URL;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Calendar;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares an object with the copy that was read from the object's JSON. {@code equals} alone is not enough: many beans
+ * do not override it, and a subclass often inherits an {@code equals} that ignores the subclass's fields. The
+ * comparison therefore walks both object graphs. A reported difference names fields and classes, but never values.
+ */
+final class RoundTrip {
+    /** Two objects that should match. {@code exact} is false where only their types must match. */
+    private record Pair(
+            @Nullable Object original,
+            @Nullable Object copy,
+            boolean exact,
+            @Nullable Pair parent,
+            String step) {
+        String path() {
+            Deque<String> steps = new ArrayDeque<>();
+            for (Pair pair = this; pair != null; pair = pair.parent) {
+                steps.push(pair.step);
+            }
+            return String.join("", steps);
+        }
+    }
+
+    private final JsonClasses classes;
+    private final Deque<Pair> pending = new ArrayDeque<>();
+    /** The copies that were already compared. Only object ids and back references lead to a copy twice. */
+    private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    private RoundTrip(JsonClasses classes) {
+        this.classes = classes;
+    }
+
+    /** Returns a description of the first difference, or an empty result if the copy is faithful. */
+    static Optional<String> difference(JsonClasses classes, Object original, Object copy) {
+        RoundTrip comparison = new RoundTrip(classes);
+        comparison.pending.add(new Pair(original, copy, classes.isExact(), null, "value"));
+        while (!comparison.pending.isEmpty()) {
+            Pair pair = comparison.pending.pop();
+            String problem = comparison.compare(pair);
+            if (problem != null) {
+                return Optional.of(pair.path() + " " + problem);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Compares one pair and queues the parts of the two objects. Returns the problem, or null if there is none. */
+    @SuppressWarnings("ReferenceEquality") // Identical objects need no comparison.
+    private @Nullable String compare(Pair pair) {
+        Object original = pair.original;
+        Object copy = pair.copy;
+        if (original == copy || (original instanceof JsonNode && copy instanceof JsonNode)) {
+            return null;
+        }
+        if (original == null || copy == null) {
+            // Jackson reads null as an empty Optional or a null node, which loses nothing.
+            boolean empty = copy instanceof JsonNode
+                    || (copy != null && copy.getClass().getName().startsWith("java.util.Optional"));
+            return changedUnless(empty, pair);
+        }
+        if (original instanceof Optional<?> a && copy instanceof Optional<?> b) {
+            queue(pair, "", a.orElse(null), b.orElse(null));
+        } else if (original instanceof AtomicReference<?> a && copy instanceof AtomicReference<?> b) {
+            queue(pair, "", a.get(), b.get());
+        } else if (original instanceof Map.Entry<?, ?> a && copy instanceof Map.Entry<?, ?> b) {
+            queue(pair, ".key", a.getKey(), b.getKey());
+            queue(pair, ".value", a.getValue(), b.getValue());
+        } else if (original instanceof Object[] a && copy instanceof Object[] b) {
+            return compareElements(pair, Arrays.asList(a), Arrays.asList(b));
+        } else if (original instanceof Collection<?> a && copy instanceof Collection<?> b) {
+            return extendsJdkContainer(a)
+                    ? compareContainer(pair, a, b, compareElements(pair, a, b))
+                    : compareElements(pair, a, b);
+        } else if (original instanceof Map<?, ?> a && copy instanceof Map<?, ?> b) {
+            return extendsJdkContainer(a)
+                    ? compareContainer(pair, a, b, compareEntries(pair, a, b))
+                    : compareEntries(pair, a, b);
+        } else {
+            return compareObjects(pair, original, copy);
+        }
+        return null;
+    }
+
+    private @Nullable String compareElements(Pair pair, Collection<?> original, Collection<?> copy) {
+        if (original instanceof Set != copy instanceof Set) {
+            return pair.exact ? otherClass(original, copy) : null;
+        }
+        if (original.size() != copy.size()) {
+            return changedUnless(false, pair);
+        }
+        if (original instanceof Set) {
+            match(original, copy, (a, b) -> queue(pair, "[]", a, b));
+        } else {
+            Iterator<?> copies = copy.iterator();
+            original.forEach(element -> queue(pair, "[]", element, copies.next()));
+        }
+        return null;
+    }
+
+    private @Nullable String compareEntries(Pair pair, Map<?, ?> original, Map<?, ?> copy) {
+        if (original.size() != copy.size()) {
+            return changedUnless(false, pair);
+        }
+        match(original.keySet(), copy.keySet(), (a, b) -> {
+            queue(pair, "[key]", a, b);
+            queue(pair, "[]", original.get(a), copy.get(b));
+        });
+        return null;
+    }
+
+    /** Jackson writes only the elements of a class such as {@code Page extends ArrayList}, and drops its own fields. */
+    private @Nullable String compareContainer(Pair pair, Object original, Object copy, @Nullable String problem) {
+        if (problem != null || classes.of(original.getClass()).states().isEmpty()) {
+            return problem;
+        }
+        return original.getClass() == copy.getClass()
+                ? compareFields(pair, original, copy, false)
+                : otherClass(original, copy);
+    }
+
+    private @Nullable String compareObjects(Pair pair, Object original, Object copy) {
+        Shape shape = classes.of(original.getClass());
+        if (original.getClass() != copy.getClass() && !isSubstitute(pair, original, copy)) {
+            return otherClass(original, copy);
+        }
+        if (shape.opaque() || original instanceof Enum) {
+            return changedUnless(isSameValue(original, copy, shape), pair);
+        }
+        if (!copy.getClass().isInstance(original) || !visited.add(copy)) {
+            return null;
+        }
+        // A field that is neither a property nor relevant to equals is taken to be a cache.
+        boolean equal = !original.getClass().isRecord() && shape.overridesEquals() && original.equals(copy);
+        return compareFields(pair, original, copy, equal);
+    }
+
+    private @Nullable String compareFields(Pair pair, Object original, Object copy, boolean onlyProperties) {
+        for (State state : classes.of(copy.getClass()).states()) {
+            boolean exact = pair.exact && state.exact();
+            if (state.property() || (exact && !onlyProperties)) {
+                try {
+                    pending.push(new Pair(
+                            state.field().get(original),
+                            state.field().get(copy),
+                            exact,
+                            pair,
+                            "." + state.field().getName()));
+                } catch (IllegalAccessException e) {
+                    throw new IllegalStateException(state.field() + " was not made accessible", e);
+                }
+            }
+        }
+        return null;
+    }
+
+    /** Returns whether a copy of another class can stand in for the original. */
+    private boolean isSubstitute(Pair pair, Object original, Object copy) {
+        if (copy.getClass().isInstance(original)) {
+            boolean addsState = classes.of(original.getClass()).states().size()
+                    > classes.of(copy.getClass()).states().size();
+            return !addsState
+                    && (original.getClass().isAnonymousClass() || original.equals(copy) || copy.equals(original));
+        }
+        return original.equals(copy)
+                || (original instanceof CharSequence && copy instanceof CharSequence)
+                || (original instanceof Calendar && copy instanceof Calendar)
+                || (!pair.exact && original instanceof Number && copy instanceof Number);
+    }
+
+    private static boolean isSameValue(Object original, Object copy, Shape shape) {
+        if (original instanceof Calendar a && copy instanceof Calendar b) {
+            return a.getTimeInMillis() == b.getTimeInMillis();
+        }
+        // URL.equals resolves host names, and StringBuilder and AtomicLong have no equals.
+        if (original instanceof URL
+                || original instanceof CharSequence
+                || (original instanceof Number && !shape.overridesEquals())) {
+            return original.toString().equals(copy.toString());
+        }
+        return Objects.deepEquals(original, copy)
+                || copy.equals(original)
+                || (!shape.overridesEquals() && !original.getClass().isArray());
+    }
+
+    /** Pairs the elements of two sets of the same size: first by {@code equals}, and the rest by their JSON. */
+    private void match(Collection<?> originals, Collection<?> copies, BiConsumer<Object, Object> action) {
+        if (originals.size() == 1) {
+            action.accept(originals.iterator().next(), copies.iterator().next());
+            return;
+        }
+        Map<Object, Object> unmatchedCopies = new HashMap<>();
+        copies.forEach(copy -> unmatchedCopies.put(copy, copy));
+        List<Object> unmatched = new ArrayList<>();
+        for (Object original : originals) {
+            if (unmatchedCopies.containsKey(original)) {
+                action.accept(original, unmatchedCopies.remove(original));
+            } else {
+                unmatched.add(original);
+            }
+        }
+        Iterator<Object> rest = sortedByJson(unmatchedCopies.values()).iterator();
+        for (Object original : sortedByJson(unmatched)) {
+            if (rest.hasNext()) {
+                action.accept(original, rest.next());
+            }
+        }
+    }
+
+    private List<Object> sortedByJson(Collection<Object> elements) {
+        Map<Object, String> texts = new IdentityHashMap<>();
+        List<Object> sorted = new ArrayList<>(elements);
+        sorted.sort(Comparator.comparing(element -> texts.computeIfAbsent(element, this::json)));
+        return sorted;
+    }
+
+    private String json(Object element) {
+        try {
+            return classes.mapper().writeValueAsString(element);
+        } catch (JsonProcessingException e) {
+            // A map key may have a key serializer but no serializer.
+            return String.valueOf(element);
+        }
+    }
+
+    private void queue(Pair parent, String step, @Nullable Object original, @Nullable Object copy) {
+        // Most elements of a large collection are plain values, which need no place in the queue.
+        if (!((original instanceof String || original instanceof Number) && original.equals(copy))) {
+            pending.push(new Pair(original, copy, parent.exact, parent, step));
+        }
+    }
+
+    private static boolean extendsJdkContainer(Object container) {
+        Class<?> base = Stream.<Class<?>>iterate(container.getClass(), Class::getSuperclass)
+                .filter(JsonClasses::isJdk)
+                .findFirst()
+                .orElseThrow();
+        return base != container.getClass() && base != Object.class && !Modifier.isAbstract(base.getModifiers());
+    }
+
+    private static @Nullable String changedUnless(boolean same, Pair pair) {
+        return same || !pair.exact
+                ? null
+                : "would not be read back as it was written. Give Jackson access to the field with a getter and a"
+                        + " setter or with @JsonProperty, or exclude the field with @JsonIgnore or transient.";
+    }
+
+    private static String otherClass(Object original, Object copy) {
+        return "is a " + original.getClass().getTypeName() + " but would be read back as a "
+                + copy.getClass().getTypeName()
+                + ". Declare the exact type, or add the Jackson annotations @JsonTypeInfo and @JsonSubTypes.";
+    }
+}
