@@ -10,7 +10,7 @@ import javax.cache.integration.CacheWriter;
 import javax.cache.integration.CacheWriterException;
 import org.jspecify.annotations.Nullable;
 
-/** The application's loader and writer, either of which may be missing. */
+/** Calls the application's cache loader and cache writer. Both are optional. */
 final class Backend<K, V> {
     private final @Nullable CacheLoader<K, V> loader;
     private final @Nullable CacheWriter<K, V> writer;
@@ -23,6 +23,10 @@ final class Backend<K, V> {
         loader = loaders == null ? null : loaders.create();
         writer = writers == null || !settings.isWriteThrough() ? null : (CacheWriter<K, V>) writers.create();
         readThrough = loader != null && settings.isReadThrough();
+    }
+
+    boolean hasLoader() {
+        return loader != null;
     }
 
     boolean readsThrough() {

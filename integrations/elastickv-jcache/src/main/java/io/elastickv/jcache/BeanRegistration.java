@@ -7,7 +7,7 @@ import javax.management.ObjectName;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A bean's place in the platform's MBean server, under the name that JCache prescribes. */
+/** Registers a bean in the platform MBean server under the name that JCache prescribes. */
 final class BeanRegistration {
     private static final Logger LOG = LoggerFactory.getLogger(BeanRegistration.class);
 
@@ -29,8 +29,8 @@ final class BeanRegistration {
             }
             registered = shown;
         } catch (JMException e) {
-            // Two nodes in one JVM ask for the same name, and the cache of the second works without a bean.
-            LOG.warn("Cannot change the registration of {}", name, e);
+            // Two nodes in one JVM use the same bean name. The cache of the second node then works without a bean.
+            LOG.warn("Cannot register or unregister the MBean {}. The cache continues to work.", name, e);
         }
     }
 

@@ -1,6 +1,8 @@
 package io.elastickv.jcache;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.jcache.Operations.Mode;
+import io.elastickv.jcache.PendingLoads.Load;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -15,7 +17,10 @@ import javax.cache.CacheException;
 import javax.cache.integration.CacheWriter;
 import javax.cache.integration.CacheWriterException;
 
-/** Operations on many keys: one call of the loader or writer, and then each key by itself. */
+/**
+ * Implements the operations on many keys. Each operation calls the loader or writer once, and then updates the cache
+ * one key at a time.
+ */
 record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Operations<K, V> single) {
     private static final int REMOVALS_AT_A_TIME = 256;
 
@@ -31,39 +36,62 @@ record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Opera
             }
         }
         if (backend.readsThrough()) {
-            values.putAll(load(missing, false));
+            values.putAll(load(missing, false, false));
         }
         return values;
     }
 
-    Map<K, V> load(List<K> keys, boolean replace) {
+    /**
+     * Loads keys with one call of the loader and returns the loaded values.
+     *
+     * @param mustStore whether to fail if the node is too full to cache the values
+     */
+    Map<K, V> load(List<K> keys, boolean replace, boolean mustStore) {
+        if (!backend.hasLoader()) {
+            return Map.of();
+        }
+        Map<Bytes, Load> loads = new HashMap<>();
         try (var held = single.lock(keys)) {
-            Map<K, V> loaded = new HashMap<>(backend.loadAll(keys));
-            loaded.values().removeIf(value -> value == null);
-            Subscription.despiteListeners(
-                    loaded.keySet(),
-                    key -> single.run(key, Mode.BULK, draft -> {
-                        if (replace || !draft.exists()) {
-                            draft.loaded(loaded.get(key));
-                        }
-                        return true;
-                    }));
-            return loaded;
+            try {
+                for (K key : keys) {
+                    Load load = loads.computeIfAbsent(store.encodeKey(key), at -> store.loads.begin(at, replace));
+                    if (mustStore) {
+                        load.checkRegistered();
+                    }
+                }
+                Map<K, V> loaded = new HashMap<>(backend.loadAll(keys));
+                loaded.values().removeIf(value -> value == null);
+                Subscription.despiteListeners(loaded.entrySet(), entry -> {
+                    Bytes at = store.encodeKey(entry.getKey());
+                    single.storeLoaded(at, entry.getValue(), replace, loads.get(at));
+                });
+                return loaded;
+            } finally {
+                loads.values().forEach(Load::close);
+            }
         }
     }
 
     void putAll(Map<? extends K, ? extends V> values) {
         List<Cache.Entry<? extends K, ? extends V>> entries = new ArrayList<>();
         values.forEach((key, value) -> {
-            // A value that cannot be encoded is refused before anything is written.
+            // Encoding all values first rejects an invalid value before anything is written.
             store.encodeValue(value);
             entries.add(new CacheEntry<>(key, value));
         });
         try (var held = single.lock(values.keySet())) {
-            writeThrough(
-                    entries,
-                    CacheWriter::writeAll,
-                    entry -> single.run(entry.getKey(), Mode.BULK, draft -> draft.setIf(true, entry.getValue())));
+            try {
+                writeThrough(
+                        entries,
+                        CacheWriter::writeAll,
+                        entry -> single.run(entry.getKey(), Mode.BULK, draft -> draft.setIf(true, entry.getValue())));
+            } catch (CacheException e) {
+                if (backend.writesThrough()) {
+                    store.discardIfRefused(
+                            values.keySet().stream().map(store::encodeKey).toList(), e);
+                }
+                throw e;
+            }
         }
     }
 
@@ -74,6 +102,7 @@ record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Opera
     }
 
     void removeAll() {
+        store.loads.cancelAll();
         List<K> page = new ArrayList<>();
         for (var entry : store.map.entries()) {
             page.add(store.key(entry.getKey()));
@@ -84,7 +113,10 @@ record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Opera
         }
         removeAll(page);
     }
-    /** A writer that fails leaves in the collection what it has not written; the cache takes the rest. */
+    /**
+     * Passes the items to the cache writer and then applies them to the cache. A writer that fails leaves the unwritten
+     * items in the collection, and only the other items are applied.
+     */
     private <T> void writeThrough(
             List<T> items, BiConsumer<CacheWriter<K, V>, Collection<T>> write, Consumer<T> apply) {
         if (items.isEmpty()) {

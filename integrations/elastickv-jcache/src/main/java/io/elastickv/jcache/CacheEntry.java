@@ -2,7 +2,7 @@ package io.elastickv.jcache;
 
 import javax.cache.Cache;
 
-/** A copy of an entry. */
+/** An immutable copy of a cache entry. */
 record CacheEntry<K, V>(K key, V value) implements Cache.Entry<K, V> {
     @Override
     public K getKey() {

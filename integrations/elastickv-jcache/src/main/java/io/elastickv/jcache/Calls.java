@@ -7,9 +7,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How JCache wants calls to fail. */
+/** Helper methods that report failures in the way that JCache prescribes. */
 final class Calls {
-    /** The longest wait for other users of a key. It outlasts the lease of a dead node's lock, which is 10 s. */
+    /**
+     * The longest time to wait for other users of a key. The time exceeds the 10-second lock lease, so a waiter
+     * outlasts the lock of a dead node.
+     */
     static final long PATIENCE_SECONDS = 30;
 
     private static final Logger LOG = LoggerFactory.getLogger(Calls.class);
@@ -34,7 +37,8 @@ final class Calls {
 
     static <T> T unwrap(Object object, Class<T> type) {
         if (!type.isInstance(object)) {
-            throw new IllegalArgumentException(object.getClass().getName() + " is no " + type.getName());
+            throw new IllegalArgumentException(
+                    "Cannot unwrap a " + object.getClass().getName() + " as " + type.getName() + ".");
         }
         return type.cast(object);
     }

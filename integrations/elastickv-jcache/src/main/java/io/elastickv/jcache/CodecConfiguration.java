@@ -7,28 +7,58 @@ import javax.cache.configuration.CompleteConfiguration;
 import javax.cache.configuration.Configuration;
 import javax.cache.configuration.MutableConfiguration;
 
-/** The configuration of a cache that uses codecs instead of Java serialization. Serializable only if they are. */
+/**
+ * The configuration of a cache that stores its keys and values with codecs instead of Java serialization. The
+ * configuration is serializable only if both codecs are serializable.
+ *
+ * <pre>{@code
+ * Cache<String, User> users =
+ *         manager.createCache("users", new CodecConfiguration<>(Codecs.utf8(), Codecs.json(User.class)));
+ * }</pre>
+ *
+ * @param <K> the type of the keys
+ * @param <V> the type of the values
+ */
 public final class CodecConfiguration<K, V> extends MutableConfiguration<K, V> {
     private static final long serialVersionUID = 1L;
 
     private final Codec<K> keys;
     private final Codec<V> values;
 
-    /** With the defaults of JCache. */
+    /**
+     * Creates a configuration with the default settings of JCache.
+     *
+     * @param keys the codec for the keys
+     * @param values the codec for the values
+     */
     public CodecConfiguration(Codec<K> keys, Codec<V> values) {
         this(keys, values, new MutableConfiguration<>());
     }
-    /** With a copy of other settings. */
+    /**
+     * Creates a configuration with a copy of existing settings.
+     *
+     * @param keys the codec for the keys
+     * @param values the codec for the values
+     * @param settings the settings to copy
+     */
     public CodecConfiguration(Codec<K> keys, Codec<V> values, CompleteConfiguration<K, V> settings) {
         super(settings);
         this.keys = requireNonNull(keys, "keys");
         this.values = requireNonNull(values, "values");
     }
-    /** The codec of keys. */
+    /**
+     * Returns the codec for the keys.
+     *
+     * @return the key codec
+     */
     public Codec<K> keys() {
         return keys;
     }
-    /** The codec of values. */
+    /**
+     * Returns the codec for the values.
+     *
+     * @return the value codec
+     */
     public Codec<V> values() {
         return values;
     }

@@ -8,7 +8,7 @@ import java.util.Optional;
 import javax.cache.processor.MutableEntry;
 import org.jspecify.annotations.Nullable;
 
-/** An entry as it was read, and what one run of an operation wants to make of it. */
+/** Holds an entry as it was read, together with the change that one attempt of an operation wants to apply. */
 final class Draft<K, V> implements MutableEntry<K, V> {
     enum Intent {
         NONE,
@@ -65,7 +65,8 @@ final class Draft<K, V> implements MutableEntry<K, V> {
 
     @Override
     public void remove() {
-        // An entry that one processor makes and removes has never been there, so the writer is not told.
+        // If one entry processor creates an entry and removes it again, the entry never existed, so the cache writer is
+        // not called.
         boolean undone = intent == Intent.SET && !mayBeInBackend;
         intent = undone ? Intent.NONE : Intent.REMOVE;
         mayBeInBackend = !undone;
@@ -84,7 +85,7 @@ final class Draft<K, V> implements MutableEntry<K, V> {
             mayBeInBackend = true;
         }
     }
-    /** The value that is cached; never asks the loader. */
+    /** Returns the cached value without calling the loader. */
     Optional<V> cached() {
         return exists() ? Optional.ofNullable(getValue()) : Optional.empty();
     }
@@ -95,7 +96,7 @@ final class Draft<K, V> implements MutableEntry<K, V> {
         }
         return condition;
     }
-    /** Removes, and returns whether there was a value. */
+    /** Marks the entry for removal and returns whether the entry had a value. */
     boolean take() {
         boolean existed = exists();
         remove();

@@ -12,9 +12,18 @@ import javax.cache.configuration.OptionalFeature;
 import javax.cache.spi.CachingProvider;
 import org.jspecify.annotations.Nullable;
 
-/** What {@link Caching} finds. It neither starts nor closes a node: the application hands it one. Thread-safe. */
+/**
+ * The JCache provider of Elastickv, which {@link Caching} finds on the class path. The application supplies the node,
+ * and the provider neither starts nor closes the node. Thread-safe.
+ *
+ * <pre>{@code
+ * ElastickvCachingProvider.useNode(node);
+ * CacheManager manager = Caching.getCachingProvider().getCacheManager();
+ * Cache<String, String> names = manager.createCache("names", new MutableConfiguration<>());
+ * }</pre>
+ */
 public final class ElastickvCachingProvider implements CachingProvider {
-    /** The property of a manager whose value is its {@link ElastickvNode}. */
+    /** The name of the cache manager property that holds the manager's {@link ElastickvNode}. */
     public static final String NODE = "io.elastickv.node";
 
     private static volatile @Nullable ElastickvNode defaultNode;
@@ -23,10 +32,14 @@ public final class ElastickvCachingProvider implements CachingProvider {
 
     private final Map<Scope, NodeCacheManager> managers = new ConcurrentHashMap<>();
 
-    /** For {@link java.util.ServiceLoader}. */
+    /** Creates a provider. {@link java.util.ServiceLoader} calls this constructor. */
     public ElastickvCachingProvider() {}
 
-    /** Sets the node of managers that are made from now on without the property {@link #NODE}; null forgets it. */
+    /**
+     * Sets the node for cache managers that are later created without the property {@link #NODE}.
+     *
+     * @param node the default node, or null to remove the default
+     */
     public static void useNode(@Nullable ElastickvNode node) {
         defaultNode = node;
     }
@@ -103,6 +116,7 @@ public final class ElastickvCachingProvider implements CachingProvider {
             return node;
         }
         throw new CacheException(
-                "no node: call ElastickvCachingProvider.useNode, or put one into the property " + NODE);
+                "The cache manager has no node. Call ElastickvCachingProvider.useNode first, or pass the node in the property "
+                        + NODE);
     }
 }

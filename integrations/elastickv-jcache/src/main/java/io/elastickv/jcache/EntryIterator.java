@@ -6,7 +6,7 @@ import java.util.Map;
 import javax.cache.Cache;
 import org.jspecify.annotations.Nullable;
 
-/** Goes through a cache page by page. */
+/** Iterates over the entries of a cache, one page at a time. */
 final class EntryIterator<K, V> implements Iterator<Cache.Entry<K, V>> {
     private final Cache<K, V> cache;
     private final EntryStore<K, V> store;
@@ -37,7 +37,7 @@ final class EntryIterator<K, V> implements Iterator<Cache.Entry<K, V>> {
     @Override
     public void remove() {
         if (last == null) {
-            throw new IllegalStateException("remove() needs a next() before it");
+            throw new IllegalStateException("Call next() before remove().");
         }
         cache.remove(last);
         last = null;

@@ -7,20 +7,29 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.PutOptions;
 import io.elastickv.api.Versioned;
+import io.elastickv.jcache.PendingLoads.Load;
 import java.security.SecureRandom;
+import java.util.Collection;
 import javax.cache.CacheException;
 import javax.cache.configuration.Configuration;
 import javax.cache.event.EventType;
 import javax.cache.expiry.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** The entries of a cache in its map. Every write is conditional on the version that was read. */
+/**
+ * Reads and writes the entries of a cache in the cache's map. A write is applied only if the entry still has the
+ * version that the caller read.
+ */
 final class EntryStore<K, V> {
     final DistributedMap<Bytes, Bytes> map;
     final long origin = new SecureRandom().nextLong();
+    final PendingLoads loads;
     private final ElastickvNode node;
     private final Class<K> keyType;
     private final Class<V> valueType;
@@ -30,6 +39,7 @@ final class EntryStore<K, V> {
     EntryStore(NodeCacheManager manager, String name, Configuration<K, V> settings) {
         node = manager.node();
         map = manager.mapOf(name);
+        loads = new PendingLoads(node, map);
         keyType = settings.getKeyType();
         valueType = settings.getValueType();
         if (settings instanceof CodecConfiguration<K, V> coded) {
@@ -42,7 +52,7 @@ final class EntryStore<K, V> {
     }
 
     Bytes encodeKey(K key) {
-        return keys.encode(keyType.cast(requireNonNull(key, "key")));
+        return keys.encodeKey(keyType.cast(requireNonNull(key, "key")));
     }
 
     Bytes encodeValue(V value) {
@@ -70,17 +80,56 @@ final class EntryStore<K, V> {
         return new Envelope(type, origin, value).encode();
     }
 
-    /** A null {@code life} keeps the expiry. */
-    boolean write(Bytes key, long version, Bytes stored, @Nullable Duration life) {
-        return Calls.get(() ->
-                map.withExpiry(life == null ? Expiry.keep() : expiry(life)).compareAndSet(key, version, stored));
-    }
-    /** Writes a note and deletes it in one step. Only watches see it, and tell a removal from a clear by it. */
-    boolean remove(Bytes key, long version, EventType why) {
+    /**
+     * Writes an entry if it still has the given version, and returns whether the entry was written.
+     *
+     * @param life the time to live, or null to keep the current expiry
+     * @param load the load that must not have been cancelled, or null for none
+     * @param cancelsLoads whether the value comes from the application and so supersedes all loads in progress
+     */
+    boolean write(
+            Bytes key, long version, Bytes stored, @Nullable Duration life, @Nullable Load load, boolean cancelsLoads) {
         Bytes at = map.storeKey(key);
-        return execute(ifVersion(at, version).put(at, wrap(why, Bytes.empty())).delete(at));
+        Batch.Builder batch = ifVersion(at, version)
+                .put(at, stored, PutOptions.defaults().expiry(life == null ? Expiry.keep() : expiry(life)));
+        if (cancelsLoads) {
+            batch.delete(loads.markerOf(key));
+        }
+        return load == null ? execute(batch) : load.commit(batch);
     }
-    /** Does nothing if the entry was written meanwhile, as that write has decided on the expiry. */
+
+    /**
+     * Removes an entry if it still has the given version, and cancels the loads of the key. Version 0 stands for an
+     * absent entry. The batch writes a removal note and deletes the note again. Only watches see the note, and they use
+     * it to distinguish a removal from a clear.
+     */
+    boolean remove(Bytes key, long version, EventType reason) {
+        Bytes at = map.storeKey(key);
+        Batch.Builder batch = ifVersion(at, version).delete(loads.markerOf(key));
+        return execute(
+                version == 0
+                        ? batch
+                        : batch.put(at, wrap(reason, Bytes.empty())).delete(at));
+    }
+
+    /**
+     * Drops entries without an event if a full node has refused new values that the cache writer has already stored.
+     */
+    void discardIfRefused(Collection<Bytes> stale, CacheException failure) {
+        try {
+            if (failure.getCause() instanceof OverloadedException) {
+                node.store().deleteAll(stale.stream().map(loads::markerOf).toList());
+                map.removeAll(stale);
+            }
+        } catch (ElastickvException e) {
+            failure.addSuppressed(e);
+        }
+    }
+
+    /**
+     * Sets the expiry after an access. Does nothing if the entry was written in the meantime, because that write has
+     * set the expiry.
+     */
     void touch(Bytes key, long version, Duration life) {
         if (life.isZero()) {
             remove(key, version, EventType.EXPIRED);
@@ -109,8 +158,9 @@ final class EntryStore<K, V> {
         } catch (CacheException e) {
             throw e;
         } catch (RuntimeException e) {
-            // Without the cause, as a parser's message may quote the data.
-            throw new CacheException(map.name() + ": cannot read a " + codec.typeName() + ": "
+            // The cause is left out because a parser's message may quote the stored data.
+            throw new CacheException("A key or value in the map " + map.name() + " cannot be read as "
+                    + codec.typeName() + ". Check that all nodes use the same codecs. The codec threw "
                     + e.getClass().getName());
         }
     }

@@ -7,11 +7,11 @@ import javax.cache.CacheException;
 import javax.cache.event.EventType;
 
 /**
- * A stored value, with what listeners need to know and a watch does not say.
+ * A stored value with a header. The header holds the facts that listeners need and that a watch does not report.
  *
- * @param type what the write was
- * @param origin which open cache has made it
- * @param value what the codec gave; empty for a removal
+ * @param type the kind of write
+ * @param origin identifies the open cache instance that wrote the value
+ * @param value the encoded value, which is empty for a removal
  */
 record Envelope(EventType type, long origin, Bytes value) {
     private static final byte FORMAT = 1;
@@ -31,7 +31,8 @@ record Envelope(EventType type, long origin, Bytes value) {
     static Envelope decode(Bytes stored) {
         byte[] bytes = stored.toByteArray();
         if (bytes.length < HEADER_BYTES || bytes[0] != FORMAT || bytes[1] < 0 || bytes[1] >= TYPES.size()) {
-            throw new CacheException("a stored value is no cache entry of format " + FORMAT);
+            throw new CacheException("A stored value is not a cache entry of format " + FORMAT
+                    + ". Write to the map of a cache only through JCache.");
         }
         return new Envelope(
                 TYPES.get(bytes[1]),

@@ -5,13 +5,13 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps other threads from calling a listener or a loader while or after it is closed. */
+/** Prevents other threads from calling a listener or loader while it is being closed or after it is closed. */
 final class Gate {
     private static final Logger LOG = LoggerFactory.getLogger(Gate.class);
 
     private final ReentrantReadWriteLock inside = new ReentrantReadWriteLock();
     private volatile boolean closed;
-    /** Runs the call unless the gate is closed, and returns whether it did. */
+    /** Runs the call unless the gate is closed, and returns whether the call ran. */
     boolean pass(Runnable call) {
         if (!inside.readLock().tryLock()) {
             return false;
@@ -26,7 +26,9 @@ final class Gate {
             inside.readLock().unlock();
         }
     }
-    /** Waits for the calls that have begun, unless it is one of them that closes. */
+    /**
+     * Closes the gate and waits for the calls in progress. Does not wait when invoked from inside one of those calls.
+     */
     void close() {
         closed = true;
         if (inside.getReadHoldCount() > 0) {
@@ -36,7 +38,9 @@ final class Gate {
             if (inside.writeLock().tryLock(Calls.PATIENCE_SECONDS, TimeUnit.SECONDS)) {
                 inside.writeLock().unlock();
             } else {
-                LOG.warn("Closing a listener or loader that still runs after {} s", Calls.PATIENCE_SECONDS);
+                LOG.warn(
+                        "A cache listener or loader is still running after {} s. It is closed without further waiting.",
+                        Calls.PATIENCE_SECONDS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -18,8 +18,9 @@ import java.util.function.Function;
 import javax.cache.CacheException;
 
 /**
- * Lets the writers of a key take turns: those of this process, or with write-through those of the cluster. Atomicity in
- * the cache does not rest on it; the order in which writers and synchronous listeners are called does.
+ * Serializes the writers of a key. The locks are local to one open cache, or cluster-wide if the cache uses
+ * write-through. The locks determine the order in which cache writers and synchronous listeners are called. Atomicity
+ * does not depend on the locks.
  */
 final class KeyLocks {
     private record Shared(Lock lock, int users) {}
@@ -39,7 +40,7 @@ final class KeyLocks {
         return new KeyLocks(key -> coordination.lock(
                 "jcache|" + UUID.nameUUIDFromBytes(map.storeKey(key).toByteArray())));
     }
-    /** Locks in one order, so that calls on many keys do not wait for each other in a circle. */
+    /** Locks the keys in sorted order, so that operations on many keys cannot deadlock. */
     Held lock(Collection<Bytes> keys) {
         Held held = new Held();
         try {
@@ -65,7 +66,9 @@ final class KeyLocks {
                     key, (same, was) -> was.users() == 1 ? null : new Shared(lock, was.users() - 1)));
             try {
                 if (!lock.tryLock(Calls.PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-                    throw new CacheException("a key stayed locked for " + Calls.PATIENCE_SECONDS + " s");
+                    throw new CacheException(
+                            "Another operation held the lock of a cache key for " + Calls.PATIENCE_SECONDS
+                                    + " s. Check for a slow loader, writer, listener or entry processor.");
                 }
                 releases.push(lock::unlock);
             } catch (InterruptedException e) {

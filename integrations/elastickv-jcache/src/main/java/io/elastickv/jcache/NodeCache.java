@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An open cache: checks the calls of JCache and says them in terms of {@link Operations}. */
+/**
+ * An open cache. This class validates the arguments of the JCache methods and implements the methods with
+ * {@link Operations}.
+ */
 final class NodeCache<K, V> implements Cache<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(NodeCache.class);
 
@@ -85,7 +88,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
         if (value != null || !backend.readsThrough()) {
             return value;
         }
-        return single.run(key, Mode.BLIND, draft -> Optional.ofNullable(draft.getValue()))
+        return single.runLoading(key, Mode.BLIND, draft -> Optional.ofNullable(draft.getValue()))
                 .orElse(null);
     }
 
@@ -110,12 +113,12 @@ final class NodeCache<K, V> implements Cache<K, V> {
                 List<K> wanted = asked.stream()
                         .filter(key -> replace || !store.contains(key))
                         .toList();
-                if (!loads.pass(() -> bulk.load(wanted, replace))) {
-                    throw new IllegalStateException("cache " + name + " was closed before it could load");
+                if (!loads.pass(() -> bulk.load(wanted, replace, true))) {
+                    throw new IllegalStateException("The cache " + name + " was closed before loadAll could start.");
                 }
             } catch (RuntimeException e) {
                 if (listener == null) {
-                    LOG.warn("Cannot load into cache {}", name, e);
+                    LOG.warn("loadAll failed for the cache {}.", name, e);
                 } else {
                     listener.onException(e);
                 }
@@ -203,6 +206,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public void clear() {
         checkOpen();
+        store.loads.cancelAll();
         Calls.run(store.map::clear);
     }
 
@@ -210,7 +214,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
     public <T> @Nullable T invoke(K key, EntryProcessor<K, V, T> processor, Object... arguments) {
         checkOpen();
         requireNonNull(processor, "processor");
-        Optional<T> result = single.run(key, Mode.READING, draft -> {
+        Optional<T> result = single.runLoading(key, Mode.READING, draft -> {
             try {
                 return Optional.ofNullable(processor.process(draft, arguments));
             } catch (RuntimeException e) {
@@ -251,7 +255,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
     public synchronized void registerCacheEntryListener(CacheEntryListenerConfiguration<K, V> listener) {
         checkOpen();
         if (listeners.containsKey(listener)) {
-            throw new IllegalArgumentException("cache " + name + " has this listener already");
+            throw new IllegalArgumentException("This listener is already registered with the cache " + name + ".");
         }
         subscribe(listener);
         settings.addCacheEntryListenerConfiguration(listener);
@@ -352,7 +356,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
 
     private void checkOpen() {
         if (closed) {
-            throw new IllegalStateException("cache " + name + " is closed");
+            throw new IllegalStateException("The cache " + name + " is closed.");
         }
     }
 }

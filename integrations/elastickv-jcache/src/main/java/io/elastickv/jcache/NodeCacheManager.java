@@ -19,7 +19,10 @@ import javax.cache.configuration.Configuration;
 import javax.cache.spi.CachingProvider;
 import org.jspecify.annotations.Nullable;
 
-/** The caches that this process has opened under one URI. Their entries are the cluster's, their settings are not. */
+/**
+ * Manages the caches that this process has opened under one URI. The entries of the caches are shared by the cluster,
+ * but the settings are local to this process.
+ */
 final class NodeCacheManager implements CacheManager {
     private final ElastickvCachingProvider provider;
     private final ElastickvNode node;
@@ -63,10 +66,11 @@ final class NodeCacheManager implements CacheManager {
         boolean exists = find(name).isPresent();
         requireNonNull(configuration, "configuration");
         if (exists) {
-            throw new CacheException("cache " + name + " exists already");
+            throw new CacheException("The cache " + name + " already exists. Use getCache to obtain it.");
         }
         if (!configuration.isStoreByValue()) {
-            throw new UnsupportedOperationException("cache " + name + ": a cluster cannot store by reference");
+            throw new UnsupportedOperationException("The cache " + name
+                    + " is configured to store by reference, which is not possible in a cluster. Use store-by-value.");
         }
         NodeCache<K, V> cache = new NodeCache<>(this, name, CodecConfiguration.copyOf(configuration));
         try {
@@ -86,14 +90,15 @@ final class NodeCacheManager implements CacheManager {
         cache.map(NodeCache::settings).ifPresent(settings -> {
             List<Class<?>> types = List.of(settings.getKeyType(), settings.getValueType());
             if (!types.equals(asked)) {
-                throw new ClassCastException("cache " + name + " has " + types + ", not " + asked);
+                throw new ClassCastException(
+                        "The key and value types of the cache " + name + " are " + types + ", not " + asked + ".");
             }
         });
         return getCache(name);
     }
 
     @Override
-    @SuppressWarnings("unchecked") // JCache leaves the types to the caller here.
+    @SuppressWarnings("unchecked") // JCache makes the caller responsible for the types.
     public <K, V> @Nullable Cache<K, V> getCache(String name) {
         return (Cache<K, V>) find(name).orElse(null);
     }
@@ -107,6 +112,7 @@ final class NodeCacheManager implements CacheManager {
     @Override
     public synchronized void destroyCache(String name) {
         find(name).ifPresent(NodeCache::close);
+        new PendingLoads(node, mapOf(name)).cancelAll();
         Calls.run(mapOf(name)::clear);
     }
 
@@ -142,7 +148,7 @@ final class NodeCacheManager implements CacheManager {
     }
 
     DistributedMap<Bytes, Bytes> mapOf(String name) {
-        // No URI has a bar in it, so two caches never get one name.
+        // A URI cannot contain a vertical bar, so two different caches never get the same map name.
         return node.map("jcache|" + uri + "|" + name, Codecs.bytes(), Codecs.bytes());
     }
 
@@ -157,7 +163,7 @@ final class NodeCacheManager implements CacheManager {
 
     private void checkOpen() {
         if (closed) {
-            throw new IllegalStateException("cache manager " + uri + " is closed");
+            throw new IllegalStateException("The cache manager " + uri + " is closed.");
         }
     }
 }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Versioned;
 import io.elastickv.jcache.Draft.Intent;
+import io.elastickv.jcache.PendingLoads.Load;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -22,16 +23,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs an operation on one key: reads it, lets the operation decide on a {@link Draft}, and writes that if the key is
- * unchanged. If another node was faster, it begins again. Expiry, events and statistics follow from what was written.
+ * Runs operations on a single key. An attempt reads the entry, lets the operation change a {@link Draft}, and writes
+ * the draft if the entry is unchanged. If another node changed the entry first, the operation runs again. The expiry,
+ * the events and the statistics are derived from the change that was written.
  */
 final class Operations<K, V> {
     enum Mode {
-        /** Counts as a hit or a miss. */
+        /** The operation counts as a hit or a miss. */
         READING,
-        /** Counts as neither. */
+        /** The operation counts as neither a hit nor a miss. */
         BLIND,
-        /** Counts as neither, and the caller deals with the writer. */
+        /** Like {@link #BLIND}, but the caller has already called the cache writer. */
         BULK
     }
 
@@ -60,7 +62,7 @@ final class Operations<K, V> {
         this.statistics = statistics;
         this.listeners = listeners;
     }
-    /** Reads without a lock and without the loader. */
+    /** Returns the cached value without locking the key or calling the loader. */
     @Nullable
     V read(Bytes key) {
         long startNanos = System.nanoTime();
@@ -72,7 +74,7 @@ final class Operations<K, V> {
         touch(key, found);
         return store.value(found.value());
     }
-    /** Counts an entry that a scan has brought as an access. */
+    /** Records an access to an entry that an iterator has returned. */
     void visited(Bytes key) {
         statistics.read(true, System.nanoTime());
         Duration life = ask(policy::getExpiryForAccess);
@@ -82,6 +84,15 @@ final class Operations<K, V> {
     }
 
     <R> R run(K key, Mode mode, Function<Draft<K, V>, R> operation) {
+        return run(key, mode, false, operation);
+    }
+
+    /** Runs an operation that may obtain the value of an absent entry from a loader or another external source. */
+    <R> R runLoading(K key, Mode mode, Function<Draft<K, V>, R> operation) {
+        return run(key, mode, true, operation);
+    }
+
+    private <R> R run(K key, Mode mode, boolean mayLoad, Function<Draft<K, V>, R> operation) {
         long startNanos = System.nanoTime();
         Bytes at = store.encodeKey(key);
         try (var held = locks.lock(List.of(at))) {
@@ -90,26 +101,68 @@ final class Operations<K, V> {
                 if (mode == Mode.READING && attempt == 0) {
                     statistics.read(found != null, startNanos);
                 }
-                Draft<K, V> draft = new Draft<>(key, found, store, backend);
-                R result = operation.apply(draft);
-                Intent intent = draft.intent();
-                // Encoded first, so that the writer is not given what the codec refuses.
-                Bytes value = intent == Intent.SET || intent == Intent.LOAD
-                        ? store.encodeValue(requireNonNull(draft.getValue()))
-                        : Bytes.empty();
-                boolean written = mode != Mode.BULK && writeThrough(draft);
-                if (commit(at, found, intent, value, startNanos)) {
-                    return result;
-                }
-                if (written) {
-                    // The backend has it, so it stands. Under the cluster's lock only expiry or a clear came between.
-                    while (!commit(at, store.read(at), intent, value, startNanos)) {
-                        backOff(attempt++, startNanos);
+                try (Load load = mayLoad && found == null ? store.loads.begin(at, false) : null) {
+                    Draft<K, V> draft = new Draft<>(key, found, store, backend);
+                    R result = operation.apply(draft);
+                    if (finish(at, found, draft, mode, load, startNanos)) {
+                        return result;
                     }
-                    return result;
                 }
                 backOff(attempt, startNanos);
             }
+        }
+    }
+
+    /** Stores a value from a bulk load unless the load was cancelled. {@code load} is null for an unrequested key. */
+    void storeLoaded(Bytes key, V value, boolean replace, @Nullable Load load) {
+        long startNanos = System.nanoTime();
+        Bytes encoded = store.encodeValue(value);
+        try (var held = locks.lock(List.of(key))) {
+            for (int attempt = 0; ; attempt++) {
+                Versioned<Bytes> found = store.read(key);
+                if ((found != null && !replace)
+                        || put(key, found, Intent.LOAD, encoded, load, startNanos)
+                        || (load != null && load.isCancelled())) {
+                    return;
+                }
+                backOff(attempt, startNanos);
+            }
+        }
+    }
+
+    /** Applies a draft to the cache writer and the cache. Returns false if the operation must run again. */
+    private boolean finish(
+            Bytes key,
+            @Nullable Versioned<Bytes> found,
+            Draft<K, V> draft,
+            Mode mode,
+            @Nullable Load load,
+            long startNanos) {
+        Intent intent = draft.intent();
+        // Encoding comes first, so that the cache writer never receives a value that the codec rejects.
+        Bytes value = intent == Intent.SET || intent == Intent.LOAD
+                ? store.encodeValue(requireNonNull(draft.getValue()))
+                : Bytes.empty();
+        if (load != null && intent == Intent.SET) {
+            load.checkRegistered();
+        }
+        if (mode == Mode.BULK || !writeThrough(draft)) {
+            // A cancelled load returns its value without caching it. Retrying could repeat the load without end.
+            return commit(key, found, intent, value, load, startNanos)
+                    || (intent == Intent.LOAD && !store.contains(draft.getKey()));
+        }
+        // The cache writer has the change, so the cache must follow. Only an expiry or a clear can bypass the key's
+        // lock.
+        try {
+            for (int attempt = 0;
+                    !commit(key, attempt == 0 ? found : store.read(key), intent, value, null, startNanos);
+                    attempt++) {
+                backOff(attempt, startNanos);
+            }
+            return true;
+        } catch (CacheException e) {
+            store.discardIfRefused(List.of(key), e);
+            throw e;
         }
     }
 
@@ -134,13 +187,22 @@ final class Operations<K, V> {
         return backend.writesThrough();
     }
 
-    private boolean commit(Bytes key, @Nullable Versioned<Bytes> found, Intent intent, Bytes value, long startNanos) {
+    private boolean commit(
+            Bytes key,
+            @Nullable Versioned<Bytes> found,
+            Intent intent,
+            Bytes value,
+            @Nullable Load load,
+            long startNanos) {
         if (intent == Intent.SET || intent == Intent.LOAD) {
-            return put(key, found, intent, value, startNanos);
+            return put(key, found, intent, value, load, startNanos);
         }
-        if (found != null && intent == Intent.ACCESS) {
+        if (found == null) {
+            return intent != Intent.REMOVE || store.remove(key, 0, EventType.REMOVED);
+        }
+        if (intent == Intent.ACCESS) {
             touch(key, found);
-        } else if (found != null && intent == Intent.REMOVE) {
+        } else if (intent == Intent.REMOVE) {
             if (!store.remove(key, found.version(), EventType.REMOVED)) {
                 return false;
             }
@@ -150,14 +212,21 @@ final class Operations<K, V> {
         return true;
     }
 
-    private boolean put(Bytes key, @Nullable Versioned<Bytes> found, Intent intent, Bytes value, long startNanos) {
+    private boolean put(
+            Bytes key,
+            @Nullable Versioned<Bytes> found,
+            Intent intent,
+            Bytes value,
+            @Nullable Load load,
+            long startNanos) {
+        long version = found == null ? 0 : found.version();
         Duration life = ask(found == null ? policy::getExpiryForCreation : policy::getExpiryForUpdate);
         if (life != null && life.isZero()) {
-            return found == null || store.remove(key, found.version(), EventType.EXPIRED);
+            return (found == null && intent == Intent.LOAD) || store.remove(key, version, EventType.EXPIRED);
         }
         EventType type = found == null ? EventType.CREATED : EventType.UPDATED;
         Bytes stored = store.wrap(type, value);
-        if (!store.write(key, found == null ? 0 : found.version(), stored, life)) {
+        if (!store.write(key, version, stored, life, load, intent == Intent.SET)) {
             return false;
         }
         if (intent == Intent.SET) {
@@ -182,14 +251,18 @@ final class Operations<K, V> {
         try {
             return question.get();
         } catch (RuntimeException e) {
-            LOG.warn("The expiry policy of {} has failed, so the expiry stays as it is", store.map.name(), e);
+            LOG.warn(
+                    "The expiry policy of {} threw an exception. The expiry of the entry is left unchanged.",
+                    store.map.name(),
+                    e);
             return null;
         }
     }
 
     private void backOff(int attempt, long startNanos) {
         if (System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(Calls.PATIENCE_SECONDS)) {
-            throw new CacheException(store.map.name() + ": others kept changing a key");
+            throw new CacheException("An operation on " + store.map.name() + " was abandoned after "
+                    + Calls.PATIENCE_SECONDS + " s because other nodes kept changing its key. Try again later.");
         }
         LockSupport.parkNanos(
                 ThreadLocalRandom.current().nextLong(FIRST_BACK_OFF_NANOS << Math.min(attempt, MAX_DOUBLINGS)));

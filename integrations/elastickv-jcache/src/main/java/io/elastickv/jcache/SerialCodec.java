@@ -6,6 +6,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InvalidClassException;
+import java.io.ObjectInputFilter;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
@@ -15,22 +16,59 @@ import java.util.Map;
 import java.util.UUID;
 import javax.cache.CacheException;
 
-/** Java serialization, for caches without codecs. Its streams set no filter, so that the JVM's applies. */
+/**
+ * Implements Java serialization for caches that have no codecs. Stored bytes are read without a filter of their own, so
+ * the JVM-wide serial filter applies.
+ */
 record SerialCodec<T>(Class<T> type, ClassLoader loader) implements Codec<T> {
     @Override
     public Bytes encode(T value) {
+        Bytes bytes = encodeKey(value);
+        try (var in = open(bytes)) {
+            // These bytes come from this process, and the node that reads the entry may have a different filter.
+            in.setObjectInputFilter(info -> ObjectInputFilter.Status.ALLOWED);
+            in.readObject();
+        } catch (ClassNotFoundException e) {
+            // The manager's class loader does not see the class, but the class loader of a reading manager may.
+            return bytes;
+        } catch (IOException e) {
+            throw new CacheException(
+                    "Cannot store a " + value.getClass().getName()
+                            + " because it could not be deserialized. See the cause for details.",
+                    e);
+        }
+        return bytes;
+    }
+
+    @Override
+    public Bytes encodeKey(T value) {
         var bytes = new ByteArrayOutputStream();
         try (var out = new SharingStrings(bytes)) {
             out.writeObject(value);
         } catch (IOException e) {
-            throw new CacheException("cannot serialize a " + value.getClass().getName(), e);
+            throw new CacheException(
+                    "Cannot serialize a " + value.getClass().getName()
+                            + ". Make the class serializable or use a CodecConfiguration.",
+                    e);
         }
         return Bytes.copyOf(bytes.toByteArray());
     }
 
     @Override
     public T decode(Bytes bytes) {
-        try (var in = new ObjectInputStream(new ByteArrayInputStream(bytes.toByteArray())) {
+        try (var in = open(bytes)) {
+            return type.cast(in.readObject());
+        } catch (InvalidClassException | ClassNotFoundException e) {
+            throw new CacheException(
+                    "Cannot deserialize a cache entry. Its class is missing, has changed or is rejected by the serial filter.",
+                    e);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private ObjectInputStream open(Bytes bytes) throws IOException {
+        return new ObjectInputStream(new ByteArrayInputStream(bytes.toByteArray())) {
             @Override
             protected Class<?> resolveClass(ObjectStreamClass description) throws IOException, ClassNotFoundException {
                 try {
@@ -39,13 +77,7 @@ record SerialCodec<T>(Class<T> type, ClassLoader loader) implements Codec<T> {
                     return super.resolveClass(description);
                 }
             }
-        }) {
-            return type.cast(in.readObject());
-        } catch (InvalidClassException | ClassNotFoundException e) {
-            throw new CacheException("a stored class is missing, has changed or is refused by the serial filter", e);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        };
     }
 
     @Override
@@ -53,7 +85,10 @@ record SerialCodec<T>(Class<T> type, ClassLoader loader) implements Codec<T> {
         return type.getName();
     }
 
-    /** Equal keys need equal bytes, whether they hold one string or id twice, or two equal ones. */
+    /**
+     * Writes equal strings, longs, integers and UUIDs as one shared object. Equal keys then have equal bytes, whether a
+     * key holds the same instance twice or two equal instances.
+     */
     private static final class SharingStrings extends ObjectOutputStream {
         private final Map<Object, Object> seen = new HashMap<>();
 

@@ -2,7 +2,7 @@ package io.elastickv.jcache;
 
 import javax.cache.management.CacheMXBean;
 
-/** Shows the present settings of a cache. */
+/** Exposes the current settings of a cache through JMX. */
 record SettingsBean(NodeCache<?, ?> cache) implements CacheMXBean {
     @Override
     public String getKeyType() {

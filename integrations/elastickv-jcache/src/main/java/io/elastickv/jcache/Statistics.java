@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import javax.cache.management.CacheStatisticsMXBean;
 
-/** Counts the calls of one open cache, not those of other nodes. */
+/** Counts the operations of one open cache. Operations on other nodes are not included. */
 final class Statistics implements CacheStatisticsMXBean {
     private final LongAdder hits = new LongAdder();
     private final LongAdder misses = new LongAdder();

@@ -1,4 +1,4 @@
-/** A provider of JCache (JSR 107) on the maps of a node. */
+/** Provides JCache (JSR 107) caches that are stored in the distributed maps of a node. */
 @NullMarked
 package io.elastickv.jcache;
 

@@ -17,8 +17,9 @@ import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Text that is the same for equal keys, and only for them. Neither usual way does that: {@code toString} confuses the
- * arguments ("a, b", "c") with ("a", "b, c"), and Java serialization depends on which objects are identical.
+ * Converts cache keys to text, so that two keys have the same text exactly when the keys are equal. The usual
+ * conversions do not guarantee this. {@code toString} confuses the arguments ("a, b", "c") with ("a", "b, c"), and Java
+ * serialization depends on object identity.
  */
 final class CacheKeys {
     private static final List<Class<?>> PRINTABLE = List.of(
@@ -51,7 +52,7 @@ final class CacheKeys {
             return group("set", set.stream().map(CacheKeys::text).sorted());
         }
         if (key instanceof SimpleKey) {
-            // It has no getter, but the field is part of its serialized form.
+            // SimpleKey has no getter, but the field is part of its serialized form and is therefore stable.
             return "arguments:" + text(new DirectFieldAccessor(key).getPropertyValue("params"));
         }
         Class<?> type = key.getClass();

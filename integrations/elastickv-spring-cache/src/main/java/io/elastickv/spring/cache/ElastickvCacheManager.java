@@ -9,18 +9,37 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 
-/** Makes caches when they are asked for, each in the map {@code spring.cache.NAME}. Thread-safe. */
+/**
+ * A Spring cache manager whose caches are shared by all nodes. A cache is created on first use, and its entries are
+ * stored in the map {@code spring.cache.NAME}. Thread-safe.
+ *
+ * <pre>{@code
+ * CacheManager manager =
+ *         new ElastickvCacheManager(node, CacheSettings.defaults().withTimeToLive(Duration.ofMinutes(10)));
+ * }</pre>
+ */
 public final class ElastickvCacheManager implements CacheManager {
     private final ElastickvNode node;
     private final CacheSettings defaults;
     private final Map<String, Cache> caches = new ConcurrentHashMap<>();
 
-    /** With the same settings for all caches. */
+    /**
+     * Creates a manager that uses the same settings for all caches.
+     *
+     * @param node the node that stores the entries
+     * @param defaults the settings of all caches
+     */
     public ElastickvCacheManager(ElastickvNode node, CacheSettings defaults) {
         this(node, defaults, Map.of());
     }
 
-    /** With settings of their own for the caches in {@code named}. */
+    /**
+     * Creates a manager that has individual settings for some caches.
+     *
+     * @param node the node that stores the entries
+     * @param defaults the settings of the caches that {@code named} does not list
+     * @param named the individual settings, by cache name
+     */
     public ElastickvCacheManager(ElastickvNode node, CacheSettings defaults, Map<String, CacheSettings> named) {
         this.node = Objects.requireNonNull(node, "node");
         this.defaults = Objects.requireNonNull(defaults, "defaults");

@@ -4,6 +4,7 @@ import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Grant;
+import io.elastickv.spring.cache.PendingLoads.Loaded;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -16,17 +17,19 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.support.SimpleValueWrapper;
 
-/** A cache on a map, in which an empty value stands for null. */
+/** A Spring cache that is stored in a distributed map. An empty {@code Optional} represents a cached null. */
 final class MapCache implements Cache {
     private final String name;
     private final DistributedMap<String, Optional<Object>> map;
+    private final PendingLoads loads;
     private final Coordination coordination;
     private final boolean nullValues;
-    private final Map<String, CompletableFuture<Optional<Object>>> loading = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<Loaded>> loading = new ConcurrentHashMap<>();
 
     MapCache(ElastickvNode node, String name, CacheSettings settings) {
         this.name = name;
         this.map = settings.open(node, "spring.cache." + name);
+        this.loads = new PendingLoads(node, map, settings);
         this.coordination = node.coordination();
         this.nullValues = settings.allowsNullValues();
     }
@@ -50,8 +53,8 @@ final class MapCache implements Cache {
     public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
         Optional<Object> value = map.get(CacheKeys.text(key)).orElse(Optional.empty());
         if (type != null && value.isPresent() && !type.isInstance(value.get())) {
-            throw new IllegalStateException(
-                    "cache " + name + " has a value of " + value.get().getClass() + ", not of " + type);
+            throw new IllegalStateException("The value in the cache " + name + " is a "
+                    + value.get().getClass().getName() + ", not a " + type.getName() + ".");
         }
         return MapCache.<T>typed(value).orElse(null);
     }
@@ -71,16 +74,19 @@ final class MapCache implements Cache {
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
         String at = CacheKeys.text(key);
-        Supplier<CompletableFuture<Optional<Object>>> load =
-                () -> loader.get().thenCompose(value -> map.async().computeIfAbsent(at, any -> stored(value)));
-        // It looks twice, as another load may have ended in between.
-        return cachedOr(at, () -> shared(at, () -> cachedOr(at, load)))
-                .thenApply(value -> MapCache.<T>typed(value).orElse(null));
+        // The load reads the cache again, because another load may have finished since the first read.
+        Supplier<CompletableFuture<Loaded>> load =
+                () -> cachedOr(at, () -> loads.loadAsync(at, () -> loader.get().thenApply(this::stored)));
+        return cachedOr(at, () -> shared(at, load))
+                .thenCompose(loaded -> loaded.current() ? CompletableFuture.completedFuture(loaded) : shared(at, load))
+                .thenApply(loaded -> MapCache.<T>typed(loaded.value()).orElse(null));
     }
 
     @Override
     public void put(Object key, @Nullable Object value) {
-        map.put(CacheKeys.text(key), stored(value));
+        String at = CacheKeys.text(key);
+        loads.cancel(at);
+        map.put(at, stored(value));
     }
 
     @Override
@@ -102,24 +108,30 @@ final class MapCache implements Cache {
 
     @Override
     public boolean evictIfPresent(Object key) {
-        return map.remove(CacheKeys.text(key));
+        String at = CacheKeys.text(key);
+        loads.cancel(at);
+        return map.remove(at);
     }
 
     @Override
     public void clear() {
+        loads.cancelAll();
         map.clear();
     }
 
-    private CompletableFuture<Optional<Object>> cachedOr(
-            String at, Supplier<CompletableFuture<Optional<Object>>> load) {
+    private CompletableFuture<Loaded> cachedOr(String at, Supplier<CompletableFuture<Loaded>> load) {
         return map.async()
                 .get(at)
-                .thenCompose(
-                        found -> found.map(CompletableFuture::completedFuture).orElseGet(load));
+                .thenCompose(found -> found.map(value -> CompletableFuture.completedFuture(new Loaded(value, true)))
+                        .orElseGet(load));
     }
 
-    /** Starts a load on this thread, unless one of the key runs here. So a node takes one place in a lock's queue. */
-    private CompletableFuture<Optional<Object>> shared(String at, Supplier<CompletableFuture<Optional<Object>>> load) {
+    /**
+     * Starts a load on this thread, or joins the load of the key that is already running on this node. A node therefore
+     * takes only one place in the queue of the key's lock. If the joined load is cancelled, the result is marked as not
+     * current. The caller then loads again, because the eviction may have finished before the caller's request began.
+     */
+    private CompletableFuture<Loaded> shared(String at, Supplier<CompletableFuture<Loaded>> load) {
         var start = new CompletableFuture<String>();
         var mine = start.thenCompose(any -> load.get()).whenComplete((value, failure) -> loading.remove(at));
         var running = loading.putIfAbsent(at, mine);
@@ -127,13 +139,16 @@ final class MapCache implements Cache {
             return running;
         }
         start.complete(at);
-        return mine;
+        // This load began after the caller's request, so its value is recent enough even if it was not cached.
+        return mine.thenApply(loaded -> new Loaded(loaded.value(), true));
     }
 
     private Optional<Object> awaitLoad(Object key, String at, Callable<?> loader) {
         try {
-            return shared(at, () -> CompletableFuture.completedFuture(loadLocked(key, at, loader)))
-                    .get();
+            Supplier<CompletableFuture<Loaded>> load =
+                    () -> CompletableFuture.completedFuture(loadLocked(key, at, loader));
+            Loaded loaded = shared(at, load).get();
+            return (loaded.current() ? loaded : shared(at, load).get()).value();
         } catch (InterruptedException e) {
             throw failed(key, loader, e);
         } catch (ExecutionException e) {
@@ -141,15 +156,14 @@ final class MapCache implements Cache {
         }
     }
 
-    private Optional<Object> loadLocked(Object key, String at, Callable<?> loader) {
-        // Keys may be longer than the names of locks. A lease that is lost only costs a second load.
+    private Loaded loadLocked(Object key, String at, Callable<?> loader) {
+        // The lock name uses a digest because a key may be longer than a lock name. Losing the lock lease only causes a
+        // second load.
         String lock = "spring.cache:" + UUID.nameUUIDFromBytes(map.storeKey(at).toByteArray());
         try (Grant grant = coordination.mutex(lock).acquire()) {
-            return map.get(at).orElseGet(() -> {
-                // Outside the call of the map, whose timeout is not meant for the loader.
-                Optional<Object> value = stored(call(key, loader));
-                return map.computeIfAbsent(at, any -> value);
-            });
+            return map.get(at)
+                    .map(value -> new Loaded(value, true))
+                    .orElseGet(() -> loads.load(at, () -> stored(call(key, loader))));
         } catch (InterruptedException e) {
             throw failed(key, loader, e);
         }
@@ -172,7 +186,9 @@ final class MapCache implements Cache {
 
     private Optional<Object> stored(@Nullable Object value) {
         if (value == null && !nullValues) {
-            throw new IllegalArgumentException("cache " + name + " takes no null values");
+            throw new IllegalArgumentException(
+                    "The cache " + name
+                            + " does not allow null values. Exclude null results with @Cacheable(unless = \"#result == null\").");
         }
         return Optional.ofNullable(value);
     }
@@ -181,7 +197,7 @@ final class MapCache implements Cache {
         return found.map(value -> new SimpleValueWrapper(value.orElse(null))).orElse(null);
     }
 
-    @SuppressWarnings("unchecked") // Spring leaves the type of a value to its caller.
+    @SuppressWarnings("unchecked") // Spring makes the caller responsible for the type of a value.
     private static <T> Optional<T> typed(Optional<Object> value) {
         return (Optional<T>) value;
     }

@@ -5,7 +5,10 @@ import io.elastickv.api.Codec;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** Tells a cached null from a value by a first byte, as any bytes may be those of a value. */
+/**
+ * Adds a first byte that distinguishes a cached null from a value. No byte sequence can be reserved for null, because
+ * the value codec may produce any sequence.
+ */
 record NullableCodec(Codec<Object> values) implements Codec<Optional<Object>> {
     private static final byte NULL = 0;
     private static final byte VALUE = 1;
@@ -24,7 +27,7 @@ record NullableCodec(Codec<Object> values) implements Codec<Optional<Object>> {
         return switch (bytes.byteAt(0)) {
             case NULL -> Optional.empty();
             case VALUE -> Optional.of(values.decode(Bytes.copyOf(bytes.toByteArray(), 1, bytes.length() - 1)));
-            default -> throw new IllegalArgumentException("not an entry of a cache");
+            default -> throw new IllegalArgumentException("The stored bytes are not a Spring cache entry.");
         };
     }
 

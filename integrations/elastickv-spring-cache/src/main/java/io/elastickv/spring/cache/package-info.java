@@ -1,4 +1,4 @@
-/** Caches of Spring that all nodes share. */
+/** Provides Spring caches that all nodes of a cluster share. */
 @NullMarked
 package io.elastickv.spring.cache;
 

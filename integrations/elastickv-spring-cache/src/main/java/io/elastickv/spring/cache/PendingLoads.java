@@ -1,0 +1,142 @@
+package io.elastickv.spring.cache;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.BatchResult;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.Condition;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.PutOptions;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Prevents a slow load from storing a value that has been invalidated in the meantime (ADR 0037). A load writes a
+ * marker before it calls the loader, and stores the loaded value only if the marker is unchanged. {@code put},
+ * {@code evict} and {@code clear} delete the marker first. Concurrent loads of a key share one marker. Thread-safe.
+ */
+final class PendingLoads {
+    /** The expiry removes the markers of crashed nodes. A load that takes longer is not cached. */
+    private static final PutOptions NEW_MARKER =
+            PutOptions.defaults().when(Condition.absent()).expireAfter(Duration.ofHours(1));
+
+    /** No entry has this version. */
+    private static final long UNUSED_VERSION = Long.MAX_VALUE;
+
+    /** The result of a load. {@code current} is false if the value was not cached and may therefore be out of date. */
+    record Loaded(Optional<Object> value, boolean current) {}
+
+    private final KeyValueStore store;
+    private final DistributedMap<String, Optional<Object>> entries;
+    private final DistributedMap<String, Bytes> markers;
+    private final CacheSettings settings;
+
+    PendingLoads(ElastickvNode node, DistributedMap<String, Optional<Object>> entries, CacheSettings settings) {
+        this.store = node.store();
+        this.entries = entries;
+        this.settings = settings;
+        // The name of the cache's map may already have the maximum length.
+        UUID digest = UUID.nameUUIDFromBytes(entries.name().getBytes(UTF_8));
+        this.markers = node.map("spring.loads." + digest, Codecs.utf8(), Codecs.bytes());
+    }
+
+    /** Cancels the loads of a key. The marker rarely exists, and reading it is cheaper than deleting it. */
+    void cancel(String key) {
+        Bytes marker = markerOf(key);
+        if (store.metadata(marker).isPresent()) {
+            store.delete(marker);
+        }
+    }
+
+    void cancelAll() {
+        markers.clear();
+    }
+
+    /** Calls the loader, and caches its value unless the load is cancelled or the key has a value by then. */
+    Loaded load(String key, Supplier<Optional<Object>> loader) {
+        Bytes marker = markerOf(key);
+        Condition unchanged = unchanged(store.execute(begin(marker)));
+        Loaded loaded;
+        try {
+            Optional<Object> value = loader.get();
+            loaded = result(value, store.execute(commit(key, value, marker, unchanged)));
+        } catch (RuntimeException e) {
+            try {
+                store.delete(marker, unchanged);
+            } catch (ElastickvException cleanup) {
+                e.addSuppressed(cleanup);
+            }
+            throw e;
+        }
+        if (settings.isBounded()) {
+            // Only a write through the map starts eviction. This write changes nothing.
+            entries.compareAndSet(key, UNUSED_VERSION, Optional.empty());
+        }
+        return loaded.current ? loaded : new Loaded(entries.get(key).orElse(loaded.value), false);
+    }
+
+    /** The non-blocking form of {@link #load}. */
+    CompletableFuture<Loaded> loadAsync(String key, Supplier<CompletableFuture<Optional<Object>>> loader) {
+        Bytes marker = markerOf(key);
+        return store.async()
+                .execute(begin(marker))
+                .thenApply(PendingLoads::unchanged)
+                .thenCompose(unchanged -> CompletableFuture.completedFuture(key)
+                        .thenCompose(any -> loader.get())
+                        .thenCompose(value -> store.async()
+                                .execute(commit(key, value, marker, unchanged))
+                                .thenApply(done -> result(value, done)))
+                        .exceptionallyCompose(failure -> store.async()
+                                .delete(marker, unchanged)
+                                .handle((deleted, cleanup) -> failure)
+                                .thenCompose(CompletableFuture::failedFuture))
+                        .thenCompose(loaded -> finishAsync(key, loaded)));
+    }
+
+    private CompletableFuture<Loaded> finishAsync(String key, Loaded loaded) {
+        CompletableFuture<Boolean> counted = settings.isBounded()
+                ? entries.async().compareAndSet(key, UNUSED_VERSION, Optional.empty())
+                : CompletableFuture.completedFuture(false);
+        return counted.thenCompose(any -> loaded.current
+                ? CompletableFuture.completedFuture(loaded)
+                : entries.async().get(key).thenApply(found -> new Loaded(found.orElse(loaded.value), false)));
+    }
+
+    private Bytes markerOf(String key) {
+        return markers.storeKey(SlotTags.companionOf(entries.storeKey(key)));
+    }
+
+    private static Batch begin(Bytes marker) {
+        return Batch.builder()
+                .put(marker, Bytes.empty(), NEW_MARKER)
+                .get(marker)
+                .build();
+    }
+
+    private static Condition unchanged(BatchResult begun) {
+        return Condition.versionIs(
+                begun.results().get(1).previous().orElseThrow().version());
+    }
+
+    private Batch commit(String key, Optional<Object> value, Bytes marker, Condition unchanged) {
+        PutOptions ifAbsent = PutOptions.defaults().when(Condition.absent()).expiry(settings.expiry());
+        return Batch.builder()
+                .require(marker, unchanged)
+                .put(entries.storeKey(key), settings.valueCodec().encode(value), ifAbsent)
+                .delete(marker)
+                .build();
+    }
+
+    private static Loaded result(Optional<Object> value, BatchResult committed) {
+        return new Loaded(
+                value, committed.applied() && committed.results().get(0).applied());
+    }
+}
