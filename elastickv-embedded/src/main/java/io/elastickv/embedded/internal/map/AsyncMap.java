@@ -32,7 +32,10 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The calls of a map, with futures. Its blocking form runs them on the caller's thread. */
+/**
+ * Implements the operations of a map with futures. The blocking {@link StoreMap} runs the same code on the caller's
+ * thread.
+ */
 final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     private static final int PUTS_AT_A_TIME = 256;
     private static final int BYTES_AT_A_TIME = 1 << 20;
@@ -44,7 +47,7 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     private final KeyQueues queues;
     private final Executor functions;
 
-    /** @param functions runs those of computations that have to wait for their turn */
+    /** @param functions runs the functions of computations that had to wait in the queue of their key */
     AsyncMap(StoreMap<K, V> map, Store store, KeyQueues queues, Executor functions) {
         this.queues = queues;
         this.functions = functions;
@@ -231,10 +234,14 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
 
     private static Long partly(Throwable failure) {
         Throwable cause = Futures.cause(failure);
-        throw new OutcomeUnknownException("a part of it may have been done: " + cause.getMessage(), cause);
+        throw new OutcomeUnknownException(
+                "The operation failed and may have been applied to some entries: " + cause.getMessage(), cause);
     }
 
-    /** Tries by itself first, so that a slow function holds up nobody; after a conflict it waits for its turn. */
+    /**
+     * Updates a key optimistically first, so that a slow function does not delay other callers. After a conflict, the
+     * update waits in the queue of the key.
+     */
     private CompletableFuture<Optional<V>> update(Bytes at, UnaryOperator<Optional<V>> function) {
         long deadlineNanos = store.deadlineNanos();
         CompletableFuture<Optional<V>> result = new CompletableFuture<>();

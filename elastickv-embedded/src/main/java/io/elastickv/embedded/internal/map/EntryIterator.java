@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
-/** The entries of a map with a prefix, one page at a time. After a failure it may be asked again. */
+/**
+ * Iterates over the entries of a map that have a prefix, one page at a time. After a failure, the caller may continue
+ * with the same iterator.
+ */
 final class EntryIterator<K, V> implements Iterator<Map.Entry<K, V>> {
     private final Store store;
     private final MapFormat<K, V> format;

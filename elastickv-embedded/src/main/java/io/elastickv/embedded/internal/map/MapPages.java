@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Goes through all pages of a map. */
+/** Reads all pages of a map. */
 final class MapPages {
     private final Store store;
     private final byte[] prefix;
@@ -19,7 +19,9 @@ final class MapPages {
         this.prefix = prefix;
     }
 
-    /** Asks all shards at once, as these pages are small. */
+    /**
+     * Counts the entries. The requests go to all shards in parallel, because a page that holds only a count is small.
+     */
     CompletableFuture<Long> count() {
         return Futures.all(store.byOwner(0, KeySlot.COUNT - 1).stream()
                         .map(slots -> sum(
@@ -29,7 +31,7 @@ final class MapPages {
                 .thenApply(counts -> counts.stream().mapToLong(Long::longValue).sum());
     }
 
-    /** One page after the other. */
+    /** Applies {@code each} to one page after another and returns the sum of the results. */
     CompletableFuture<Long> sum(Detail detail, Function<EntryPage, CompletableFuture<Long>> each) {
         return sum(EntryPage.ofMap(prefix, detail), each, 0);
     }

@@ -6,11 +6,14 @@ import io.elastickv.embedded.internal.watch.ChangePolls;
 import java.util.concurrent.Executor;
 
 /**
- * What all maps of a node share.
+ * The services that all maps of a node share.
  *
- * @param computations where those wait that have met another write
- * @param threads the node's own, which the application cannot block
- * @param functions runs those of asynchronous computations that have waited
+ * @param polls polls the shards for the changes that watches deliver
+ * @param backups reads consistent snapshots of maps
+ * @param computations the queues in which computations wait after a conflict with another write
+ * @param bounds enforces the maximum sizes of bounded maps
+ * @param threads the node's own threads, which the application cannot block
+ * @param functions runs the functions of asynchronous computations that had to wait in a queue
  */
 public record MapServices(
         ChangePolls polls,

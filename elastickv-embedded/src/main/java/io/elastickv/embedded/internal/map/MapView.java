@@ -19,8 +19,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A map as a {@link ConcurrentMap}. A key of another type gives a {@link ClassCastException}, which that contract
- * allows.
+ * Presents a distributed map as a {@link ConcurrentMap}. A key of the wrong type causes a {@link ClassCastException},
+ * as the contract of {@code ConcurrentMap} allows.
  */
 @SuppressWarnings("unchecked")
 final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
@@ -35,7 +35,7 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
         return (int) Math.min(map.size(), Integer.MAX_VALUE);
     }
 
-    /** The inherited one counts all entries. */
+    /** Reads only up to the first entry. The inherited method would count all entries. */
     @Override
     public boolean isEmpty() {
         return !map.entries().iterator().hasNext();
@@ -92,7 +92,10 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
         return change(key, old -> true, Objects.requireNonNull(value));
     }
 
-    /** The inherited one compares values, and would never end for those without {@code equals}. */
+    /**
+     * Compares versions. The inherited method compares values, and would loop forever on values that do not override
+     * {@code equals}.
+     */
     @Override
     public @Nullable V compute(K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
         return map.compute(key, function::apply).orElse(null);
@@ -115,7 +118,10 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
         keySet().forEach(key -> computeIfPresent(key, function.andThen(Objects::requireNonNull)));
     }
 
-    /** Returns the value that was replaced, or with null removed; null if none was. */
+    /**
+     * Replaces the value of a key, or removes the key if {@code next} is null. Returns the old value, or null if the
+     * key is absent or {@code expected} rejects its value.
+     */
     private @Nullable V change(K key, Predicate<V> expected, @Nullable V next) {
         while (true) {
             Versioned<V> old = map.getVersioned(key).orElse(null);
@@ -176,13 +182,13 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
             return MapView.this.size();
         }
 
-        /** A stream must not count on a size that others change. */
+        /** Reports an unknown size, because other callers may change the map while a stream runs. */
         @Override
         public Spliterator<T> spliterator() {
             return Spliterators.spliteratorUnknownSize(iterator(), Spliterator.CONCURRENT | Spliterator.NONNULL);
         }
 
-        /** The inherited one may remove only the first of equal values. */
+        /** Removes every matching element. The inherited method may remove only the first of several equal values. */
         @Override
         public boolean removeAll(Collection<?> others) {
             return removeIf(others::contains);
@@ -209,7 +215,7 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
                 @Override
                 public void remove() {
                     if (last == null) {
-                        throw new IllegalStateException("next() has to come first");
+                        throw new IllegalStateException("Call next() before remove().");
                     }
                     map.remove(last);
                     last = null;

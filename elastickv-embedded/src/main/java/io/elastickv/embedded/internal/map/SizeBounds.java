@@ -5,9 +5,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Gives each bounded map one {@link SizeKeeper} on this node, however many views it has. Thread-safe. */
+/**
+ * Holds one {@link SizeKeeper} for each bounded map on this node. All views of a map with the same bound share the
+ * keeper. Thread-safe.
+ */
 public final class SizeBounds {
-    /** Beyond so many maps, those that are not being written are forgotten. */
+    /** When there are more keepers than this number, a keeper is discarded as soon as it becomes idle. */
     private static final int REMEMBERED = 256;
 
     record Bound(String map, long maxEntries) {
@@ -27,7 +30,7 @@ public final class SizeBounds {
         this.store = store;
     }
 
-    /** See {@link SizeKeeper#written}. */
+    /** Reports writes to the keeper of a map. See {@link SizeKeeper#written}. */
     CompletableFuture<Boolean> written(Bound bound, int entries) {
         return keepers.computeIfAbsent(bound, this::newKeeper).written(entries);
     }

@@ -6,22 +6,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Counts a bounded map soon after this node has written to it, has it evicted, and makes writers wait who are faster
- * than that. It takes each write since the last count for a new entry. Thread-safe.
+ * Enforces the maximum size of one map on this node. The keeper counts the entries soon after this node writes to the
+ * map, starts eviction if necessary, and delays writers that are faster than eviction. Each write since the last count
+ * is assumed to have added an entry. Thread-safe.
  */
 final class SizeKeeper {
     private static final CompletableFuture<Boolean> ROOM = CompletableFuture.completedFuture(true);
 
-    /** With less, writers who only replace entries would wait for counts. */
+    /** The minimum slack. With a smaller slack, writers that only replace entries would have to wait for counts. */
     private static final long LEAST_SLACK = 1_000;
 
     private static final long LEAST_PAUSE_NANOS = 100_000_000L;
     private static final long LONGEST_PAUSE_NANOS = 5_000_000_000L;
 
-    /** While another node evicts. */
+    /** The minimum pause between counts while another node is evicting. */
     private static final long WAITING_PAUSE_NANOS = 10_000_000L;
 
-    /** A pause is so many times as long as the count before it. */
+    /** The length of a pause, as a multiple of the time that the preceding count took. */
     private static final int PAUSES = 9;
 
     private enum State {
@@ -36,7 +37,7 @@ final class SizeKeeper {
     private final Eviction eviction;
     private final Consumer<SizeKeeper> onIdle;
 
-    /** By how many entries this node may let the map exceed its bound. */
+    /** The number of entries by which this node may let the map exceed its bound. */
     private final long slack;
 
     // Guarded by this.
@@ -56,7 +57,10 @@ final class SizeKeeper {
         this.slack = Math.max(LEAST_SLACK, maxEntries / 4);
     }
 
-    /** Gives what the writer has to wait for before it writes more; that completes on any thread. */
+    /**
+     * Records writes and returns a future that the writer must wait for before it writes again. The future may complete
+     * on any thread.
+     */
     synchronized CompletableFuture<Boolean> written(int entries) {
         uncounted += entries;
         if (state == State.IDLE || (state == State.PAUSING && isUrgent())) {
@@ -65,12 +69,18 @@ final class SizeKeeper {
         return isFull() ? room : ROOM;
     }
 
-    /** Early, so that writers need not wait if the map turns out to be within its bound. */
+    /**
+     * Returns whether to count at once. Counting at half of the slack spares the writers a wait if the map is within
+     * its bound.
+     */
     private boolean isUrgent() {
         return !failing && excess + uncounted >= slack / 2;
     }
 
-    /** Never while looks fail: one shard that is down must not hold up the writes to all others. */
+    /**
+     * Returns whether writers must wait. Writers never wait while counts fail, because one unavailable shard must not
+     * delay the writes to all other shards.
+     */
     private boolean isFull() {
         return !failing && excess + uncounted >= slack;
     }
@@ -87,7 +97,7 @@ final class SizeKeeper {
         long counted;
         synchronized (this) {
             if (state == State.LOOKING) {
-                return; // its pause was cancelled too late
+                return; // The pause was cancelled too late.
             }
             state = State.LOOKING;
             counted = uncounted;
@@ -103,7 +113,10 @@ final class SizeKeeper {
 
     private record Look(long size, long removed, long countNanos) {}
 
-    /** Returns what may be completed now. */
+    /**
+     * Records the result of a count. Returns the future that the caller must complete, outside the lock, to wake the
+     * waiting writers.
+     */
     private synchronized CompletableFuture<Boolean> looked(long counted, Look look) {
         failing = false;
         uncounted -= counted;

@@ -25,7 +25,10 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link DistributedMap}: its settings, and the blocking form of {@link AsyncMap}. */
+/**
+ * Implements {@link DistributedMap}. This class holds the settings of a map and runs the operations of {@link AsyncMap}
+ * in blocking form.
+ */
 public final class StoreMap<K, V> implements DistributedMap<K, V> {
     private final Store store;
     private final MapServices services;
@@ -59,8 +62,9 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
     }
 
     /**
-     * Entries were written that may have made the map larger. Completes where the futures of {@code by} do, once its
-     * eviction has caught up; but early enough for the write's call to end in time.
+     * Reports writes that may have added entries to the map. The returned future completes when eviction has caught up,
+     * but at the latest after half of the time until the deadline, so that the write still finishes in time. The future
+     * completes on the same executor as the futures of {@code by}.
      */
     public CompletableFuture<Boolean> written(Store by, int entries, long deadlineNanos) {
         if (bound == null) {
@@ -81,7 +85,10 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
         return over;
     }
 
-    /** Ends as {@code write} does, after {@link #written}. A write that fails may have been applied too. */
+    /**
+     * Returns a future with the outcome of {@code write} that also waits for {@link #written}. Failed writes are
+     * reported too, because they may have been applied.
+     */
     <T> CompletableFuture<T> bounded(Store by, int entries, CompletableFuture<T> write) {
         if (bound == null) {
             return write;

@@ -1,4 +1,4 @@
-/** Named maps of objects on top of the store (ADR 0029). */
+/** Implements named maps of objects on top of the key-value store (ADR 0029). */
 @NullMarked
 package io.elastickv.embedded.internal.map;
 
