@@ -235,7 +235,7 @@ final class RoundTrip {
     }
 
     private List<Object> sortedByJson(Collection<Object> elements) {
-        Map<Object, String> texts = new IdentityHashMap<>();
+        var texts = new IdentityHashMap<Object, String>();
         List<Object> sorted = new ArrayList<>(elements);
         sorted.sort(Comparator.comparing(element -> texts.computeIfAbsent(element, this::json)));
         return sorted;

@@ -62,7 +62,7 @@ class FaithfulValuesTest {
 
     public static class Hidden {
         public String name = "ann";
-        private int balance;
+        int balance;
 
         Hidden deposit(int amount) {
             balance += amount;
@@ -153,6 +153,7 @@ class FaithfulValuesTest {
         }
     }
 
+    @SuppressWarnings("NullOptional") // Applications leave optional fields null.
     static Stream<Object> faithful() {
         Account other = new Account();
         other.name = "bob";

@@ -115,8 +115,7 @@ public final class ElastickvCachingProvider implements CachingProvider {
         if ((properties.containsKey(NODE) ? properties.get(NODE) : defaultNode) instanceof ElastickvNode node) {
             return node;
         }
-        throw new CacheException(
-                "The cache manager has no node. Call ElastickvCachingProvider.useNode first, or pass the node in the property "
-                        + NODE);
+        throw new CacheException("The cache manager has no node. Call ElastickvCachingProvider.useNode first,"
+                + " or pass the node in the property " + NODE);
     }
 }

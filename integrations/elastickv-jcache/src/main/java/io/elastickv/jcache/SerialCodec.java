@@ -60,7 +60,8 @@ record SerialCodec<T>(Class<T> type, ClassLoader loader) implements Codec<T> {
             return type.cast(in.readObject());
         } catch (InvalidClassException | ClassNotFoundException e) {
             throw new CacheException(
-                    "Cannot deserialize a cache entry. Its class is missing, has changed or is rejected by the serial filter.",
+                    "Cannot deserialize a cache entry. Its class is missing, has changed"
+                            + " or is rejected by the serial filter.",
                     e);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

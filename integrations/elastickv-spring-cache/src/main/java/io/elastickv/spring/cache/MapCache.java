@@ -4,7 +4,6 @@ import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Grant;
-import io.elastickv.spring.cache.PendingLoads.Loaded;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -24,7 +23,7 @@ final class MapCache implements Cache {
     private final PendingLoads loads;
     private final Coordination coordination;
     private final boolean nullValues;
-    private final Map<String, CompletableFuture<Loaded>> loading = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<Optional<Object>>> loading = new ConcurrentHashMap<>();
 
     MapCache(ElastickvNode node, String name, CacheSettings settings) {
         this.name = name;
@@ -75,11 +74,15 @@ final class MapCache implements Cache {
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
         String at = CacheKeys.text(key);
         // The load reads the cache again, because another load may have finished since the first read.
-        Supplier<CompletableFuture<Loaded>> load =
-                () -> cachedOr(at, () -> loads.loadAsync(at, () -> loader.get().thenApply(this::stored)));
-        return cachedOr(at, () -> shared(at, load))
-                .thenCompose(loaded -> loaded.current() ? CompletableFuture.completedFuture(loaded) : shared(at, load))
-                .thenApply(loaded -> MapCache.<T>typed(loaded.value()).orElse(null));
+        Supplier<CompletableFuture<Optional<Object>>> load = () -> shared(
+                at,
+                () -> cachedOr(at, () -> loads.loadAsync(at, () -> loader.get().thenApply(this::stored))));
+        return cachedOr(
+                        at,
+                        () -> earlierLoad(at)
+                                .map(earlier -> earlier.thenCompose(any -> cachedOr(at, load)))
+                                .orElseGet(load))
+                .thenApply(value -> MapCache.<T>typed(value).orElse(null));
     }
 
     @Override
@@ -119,19 +122,27 @@ final class MapCache implements Cache {
         map.clear();
     }
 
-    private CompletableFuture<Loaded> cachedOr(String at, Supplier<CompletableFuture<Loaded>> load) {
+    private CompletableFuture<Optional<Object>> cachedOr(
+            String at, Supplier<CompletableFuture<Optional<Object>>> load) {
         return map.async()
                 .get(at)
-                .thenCompose(found -> found.map(value -> CompletableFuture.completedFuture(new Loaded(value, true)))
-                        .orElseGet(load));
+                .thenCompose(
+                        found -> found.map(CompletableFuture::completedFuture).orElseGet(load));
     }
 
     /**
-     * Starts a load on this thread, or joins the load of the key that is already running on this node. A node therefore
-     * takes only one place in the queue of the key's lock. If the joined load is cancelled, the result is marked as not
-     * current. The caller then loads again, because the eviction may have finished before the caller's request began.
+     * Returns the load of the key that is already running on this node. The caller waits for that load but must not use
+     * its value, which may predate an eviction that finished before the caller's request began.
      */
-    private CompletableFuture<Loaded> shared(String at, Supplier<CompletableFuture<Loaded>> load) {
+    private Optional<CompletableFuture<?>> earlierLoad(String at) {
+        return Optional.ofNullable(loading.get(at));
+    }
+
+    /**
+     * Starts a load on this thread, or joins the load of the key that is running on this node. A node therefore takes
+     * only one place in the queue of the key's lock.
+     */
+    private CompletableFuture<Optional<Object>> shared(String at, Supplier<CompletableFuture<Optional<Object>>> load) {
         var start = new CompletableFuture<String>();
         var mine = start.thenCompose(any -> load.get()).whenComplete((value, failure) -> loading.remove(at));
         var running = loading.putIfAbsent(at, mine);
@@ -139,16 +150,21 @@ final class MapCache implements Cache {
             return running;
         }
         start.complete(at);
-        // This load began after the caller's request, so its value is recent enough even if it was not cached.
-        return mine.thenApply(loaded -> new Loaded(loaded.value(), true));
+        return mine;
     }
 
     private Optional<Object> awaitLoad(Object key, String at, Callable<?> loader) {
         try {
-            Supplier<CompletableFuture<Loaded>> load =
-                    () -> CompletableFuture.completedFuture(loadLocked(key, at, loader));
-            Loaded loaded = shared(at, load).get();
-            return (loaded.current() ? loaded : shared(at, load).get()).value();
+            var earlier = earlierLoad(at);
+            if (earlier.isPresent()) {
+                earlier.get().get();
+                Optional<Optional<Object>> cached = map.get(at);
+                if (cached.isPresent()) {
+                    return cached.get();
+                }
+            }
+            return shared(at, () -> CompletableFuture.completedFuture(loadLocked(key, at, loader)))
+                    .get();
         } catch (InterruptedException e) {
             throw failed(key, loader, e);
         } catch (ExecutionException e) {
@@ -156,14 +172,12 @@ final class MapCache implements Cache {
         }
     }
 
-    private Loaded loadLocked(Object key, String at, Callable<?> loader) {
+    private Optional<Object> loadLocked(Object key, String at, Callable<?> loader) {
         // The lock name uses a digest because a key may be longer than a lock name. Losing the lock lease only causes a
         // second load.
         String lock = "spring.cache:" + UUID.nameUUIDFromBytes(map.storeKey(at).toByteArray());
         try (Grant grant = coordination.mutex(lock).acquire()) {
-            return map.get(at)
-                    .map(value -> new Loaded(value, true))
-                    .orElseGet(() -> loads.load(at, () -> stored(call(key, loader))));
+            return map.get(at).orElseGet(() -> loads.load(at, () -> stored(call(key, loader))));
         } catch (InterruptedException e) {
             throw failed(key, loader, e);
         }
@@ -186,9 +200,8 @@ final class MapCache implements Cache {
 
     private Optional<Object> stored(@Nullable Object value) {
         if (value == null && !nullValues) {
-            throw new IllegalArgumentException(
-                    "The cache " + name
-                            + " does not allow null values. Exclude null results with @Cacheable(unless = \"#result == null\").");
+            throw new IllegalArgumentException("The cache " + name + " does not allow null values. Exclude null results"
+                    + " with @Cacheable(unless = \"#result == null\").");
         }
         return Optional.ofNullable(value);
     }

@@ -31,8 +31,8 @@ final class PendingLoads {
     /** No entry has this version. */
     private static final long UNUSED_VERSION = Long.MAX_VALUE;
 
-    /** The result of a load. {@code current} is false if the value was not cached and may therefore be out of date. */
-    record Loaded(Optional<Object> value, boolean current) {}
+    /** The value that a loader returned, and whether the value was cached. */
+    private record Loaded(Optional<Object> value, boolean cached) {}
 
     private final KeyValueStore store;
     private final DistributedMap<String, Optional<Object>> entries;
@@ -61,7 +61,7 @@ final class PendingLoads {
     }
 
     /** Calls the loader, and caches its value unless the load is cancelled or the key has a value by then. */
-    Loaded load(String key, Supplier<Optional<Object>> loader) {
+    Optional<Object> load(String key, Supplier<Optional<Object>> loader) {
         Bytes marker = markerOf(key);
         Condition unchanged = unchanged(store.execute(begin(marker)));
         Loaded loaded;
@@ -80,11 +80,11 @@ final class PendingLoads {
             // Only a write through the map starts eviction. This write changes nothing.
             entries.compareAndSet(key, UNUSED_VERSION, Optional.empty());
         }
-        return loaded.current ? loaded : new Loaded(entries.get(key).orElse(loaded.value), false);
+        return loaded.cached ? loaded.value : entries.get(key).orElse(loaded.value);
     }
 
     /** The non-blocking form of {@link #load}. */
-    CompletableFuture<Loaded> loadAsync(String key, Supplier<CompletableFuture<Optional<Object>>> loader) {
+    CompletableFuture<Optional<Object>> loadAsync(String key, Supplier<CompletableFuture<Optional<Object>>> loader) {
         Bytes marker = markerOf(key);
         return store.async()
                 .execute(begin(marker))
@@ -101,13 +101,13 @@ final class PendingLoads {
                         .thenCompose(loaded -> finishAsync(key, loaded)));
     }
 
-    private CompletableFuture<Loaded> finishAsync(String key, Loaded loaded) {
+    private CompletableFuture<Optional<Object>> finishAsync(String key, Loaded loaded) {
         CompletableFuture<Boolean> counted = settings.isBounded()
                 ? entries.async().compareAndSet(key, UNUSED_VERSION, Optional.empty())
                 : CompletableFuture.completedFuture(false);
-        return counted.thenCompose(any -> loaded.current
-                ? CompletableFuture.completedFuture(loaded)
-                : entries.async().get(key).thenApply(found -> new Loaded(found.orElse(loaded.value), false)));
+        return counted.thenCompose(any -> loaded.cached
+                ? CompletableFuture.completedFuture(loaded.value)
+                : entries.async().get(key).thenApply(found -> found.orElse(loaded.value)));
     }
 
     private Bytes markerOf(String key) {

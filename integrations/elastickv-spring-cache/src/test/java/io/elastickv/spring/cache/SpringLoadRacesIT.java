@@ -54,11 +54,12 @@ class SpringLoadRacesIT {
         await().until(started::isDone);
 
         evict.run();
+        var afterEviction = loading.retrieve("k", () -> CompletableFuture.completedFuture("new"));
         row.complete("old");
 
-        assertThat(load.join()).isEqualTo("old");
-        assertThat(cache(2, CacheSettings.defaults()).get("k", () -> "new")).isEqualTo("new");
-        assertThat(loading.get("k", String.class)).isEqualTo("new");
+        load.join();
+        assertThat(afterEviction.join()).isEqualTo("new");
+        assertThat(cache(2, CacheSettings.defaults()).get("k", String.class)).isEqualTo("new");
         assertThat(cluster.store(0).keys()).noneMatch(key -> key.toUtf8().contains("spring.loads"));
     }
 
