@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One listener. If synchronous, the writing thread tells it of its own cache's writes; a watch brings all else. */
+/**
+ * Delivers events to one listener. A synchronous listener receives the writes of its own cache instance on the writing
+ * thread. All other events come from a watch.
+ */
 final class Subscription<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
 
@@ -44,7 +47,8 @@ final class Subscription<K, V> {
     private final Gate gate = new Gate();
     private final CompletableFuture<Boolean> synced = new CompletableFuture<>();
 
-    // A watch has no old values, so they are kept here if they are required. Only the watch uses these two fields.
+    // A watch does not report old values, so this class keeps the values if the listener requires them. Only the watch
+    // callback uses these two fields.
     private final Map<Bytes, Bytes> known = new HashMap<>();
     private boolean resetting;
 
@@ -64,7 +68,10 @@ final class Subscription<K, V> {
         var filters = settings.getCacheEntryEventFilterFactory();
         filter = filters == null ? null : filters.create();
     }
-    /** Does all of the work although a listener throws, and then throws the first such failure. */
+    /**
+     * Applies {@code work} to every item even if a listener throws an exception, and then rethrows the first such
+     * exception.
+     */
     static <T> void despiteListeners(Collection<T> items, Consumer<T> work) {
         CacheEntryListenerException first = null;
         for (T item : items) {
@@ -87,14 +94,17 @@ final class Subscription<K, V> {
             Watch<Bytes, Bytes> watch = needsOld || now.isEmpty() ? changes.withState() : changes.from(now.get());
             registration = watch.listen(this::watched, failure -> {
                 synced.completeExceptionally(failure);
-                LOG.warn("A listener of cache {} has lost its watch", cache.getName(), failure);
+                LOG.warn(
+                        "A listener of the cache {} has stopped because its watch failed. Register the listener again.",
+                        cache.getName(),
+                        failure);
             });
             if (needsOld && now.isPresent()) {
                 synced.orTimeout(Calls.PATIENCE_SECONDS, TimeUnit.SECONDS).join();
             }
         } catch (RuntimeException e) {
             close();
-            throw new CacheException("cannot listen to cache " + cache.getName(), e);
+            throw new CacheException("Cannot register a listener with the cache " + cache.getName() + ".", e);
         }
     }
 
@@ -137,7 +147,9 @@ final class Subscription<K, V> {
             switch (change.kind()) {
                 case RESET -> {
                     if (!startsLate && (!needsOld || synced.isDone())) {
-                        LOG.warn("A listener of cache {} has missed events", cache.getName());
+                        LOG.warn(
+                                "A listener of the cache {} has missed events that are not in the watch history.",
+                                cache.getName());
                     }
                     resetting = true;
                     known.clear();
@@ -148,7 +160,7 @@ final class Subscription<K, V> {
                     synced.complete(true);
                 }
                 case PUT -> written(requireNonNull(change.key()), requireNonNull(change.value()));
-                // A removal has come as a note before this, and a clear has no events.
+                // A removal was already delivered through its removal note, and a clear causes no events.
                 case DELETE -> known.remove(change.key());
                 case EXPIRE -> {
                     Bytes old = known.remove(change.key());
@@ -156,7 +168,10 @@ final class Subscription<K, V> {
                 }
             }
         } catch (RuntimeException e) {
-            LOG.warn("A listener of cache {} has failed on an event", cache.getName(), e);
+            LOG.warn(
+                    "A listener of the cache {} failed to process an event. Later events are still delivered.",
+                    cache.getName(),
+                    e);
         }
     }
 

@@ -68,8 +68,8 @@ final class CacheKeys {
         if (PRINTABLE.stream().anyMatch(printable -> printable.isAssignableFrom(type))) {
             return group(type.getName(), Stream.of(key.toString()));
         }
-        throw new IllegalArgumentException(
-                type + " cannot be in the key of a cache: use a record, a key expression or a KeyGenerator");
+        throw new IllegalArgumentException("A cache key cannot contain an object of " + type
+                + ". Use a record, a key expression or a KeyGenerator.");
     }
 
     private static String group(String kind, Stream<?> parts) {
