@@ -129,9 +129,7 @@ class SmallHeapIT {
         assertThat(fates).hasSize(VALUES);
         assertThat(seen).contains(ValueBurst.WRITTEN).doesNotContain(ValueBurst.WRONG);
         for (int i = 0; i < cluster.size(); i++) {
-            assertThat(cluster.member(i).output())
-                    .doesNotContain("serves no more")
-                    .doesNotContain("has stopped serving");
+            assertThat(cluster.member(i).output()).doesNotContain("has stopped serving");
         }
     }
 }

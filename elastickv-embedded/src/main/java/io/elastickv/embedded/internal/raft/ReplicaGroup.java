@@ -30,16 +30,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica of one group: feeds a {@link RaftCore} and carries out its effects. The core decides, this class moves
- * bytes: entries to the log, messages to the transport (those that acknowledge only once the log is durable), committed
- * entries to the state machine, results to the proposers, and the state as a whole to and from the disk.
+ * One replica of a Raft group. This class is the host of a {@link RaftCore}: it passes events to the core and executes
+ * the core's effects. It writes entries to the log, sends messages, applies committed entries to the state machine,
+ * returns results to proposers, writes checkpoints, and installs snapshots. Messages that depend on a log write, such
+ * as votes, are held back until the write is durable.
  *
- * <p>Inside, and to the transport, members go by their {@linkplain MemberId ids}; everywhere else by the names of their
- * nodes.
+ * <p>The core and the transport identify members by their {@linkplain MemberId member IDs}. All other components
+ * identify members by node name.
  *
- * <p>All methods are called on the group's loop, unless thread-safe. An exception in {@link StateMachine#apply} or in
- * the core, or a failed log write, stops the replica for good: it neither votes nor acknowledges any more. A checkpoint
- * that cannot be written or fetched does not: the replica goes on with the state it has.
+ * <p>All methods must be called on the group's event loop, unless they are documented as thread-safe. An exception in
+ * {@link StateMachine#apply} or in the core, or a failed log write, stops the replica permanently, so that it neither
+ * votes nor acknowledges entries. If a checkpoint cannot be written or a snapshot cannot be fetched, the replica
+ * continues with its current state.
  */
 public final class ReplicaGroup implements EventLoop.Ticker {
 
@@ -70,7 +72,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     private final ArrayDeque<Runnable> progressWaiters = new ArrayDeque<>(1);
     private @Nullable LongSupplier leaseClock;
 
-    /** Guarded by the loop: whether the group is in the loop's queue of groups to process. */
+    /** Whether the group is in its event loop's queue of groups to process. Only the event loop accesses this field. */
     boolean dirty;
 
     private final Map<String, Boolean> reachableNodes = new HashMap<>();
@@ -82,10 +84,10 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     private volatile @Nullable HistoryReplacedException replaced;
 
     /**
-     * Makes a replica of group {@code groupId}; {@link #start()} lets it take part.
+     * Creates a replica, which takes part in its group once {@link #start()} is called.
      *
-     * @param preferredLeader the node that shall lead the group if it can
-     * @param start what the state machine contains and what copies of it there are
+     * @param preferredLeader the node that should lead the group if possible, or null
+     * @param start the initial state of the state machine and its checkpoints
      */
     public ReplicaGroup(
             EventLoop loop,
@@ -130,38 +132,45 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     /**
-     * Lets leases decide, if the core's configuration has any.
+     * Enables leader leases, provided that the core's settings configure them.
      *
-     * @param nanos the loop's clock, read anew at each call: {@link EventLoop#nowNanos()} may be long past
+     * @param nanos the event loop's monotonic clock. The supplier must read the clock on each call, because the cached
+     *     {@link EventLoop#nowNanos()} may be stale.
      */
     public void useLeases(LongSupplier nanos) {
         leaseClock = nanos;
     }
 
-    /** Takes part from now on. */
+    /** Starts the replica. */
     public void start() {
         loop.addTicker(this);
         loop.markDirty(this);
     }
 
-    /** See {@link RaftCore#allowQuiescence}. */
+    /** Allows the group to become quiescent; see {@link RaftCore#allowQuiescence}. */
     public void allowQuiescence() {
         core.allowQuiescence();
     }
 
-    /** Whether the group is idle, all its replicas have everything, and it is not ticked any more. Thread-safe. */
+    /**
+     * Returns whether the group is quiescent, which means that it is idle, all replicas are up to date, and its regular
+     * ticks are suspended. Thread-safe.
+     */
     public boolean isQuiescent() {
         return timer.isSuspended();
     }
 
-    /** Somebody waits for the group: if its leader is gone, that is to be noticed from now on. */
+    /** Ends a quiescence because a request is waiting for the group, so that a failed leader is detected. */
     public void wake() {
         if (serves() && core.isQuiescent()) {
             guarded(core::wake);
         }
     }
 
-    /** Runs {@code task} when {@link #progress()} is current: at once, unless the group has to be woken for that. */
+    /**
+     * Runs {@code task} once {@link #progress()} is up to date. The task runs immediately unless the group must first
+     * be woken from a quiescence.
+     */
     public void whenProgressIsCurrent(Runnable task) {
         if (serves() && !core.isProgressCurrent()) {
             progressWaiters.add(task);
@@ -171,28 +180,31 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         }
     }
 
-    /** The group's number. */
+    /** Returns the group's ID. */
     public int groupId() {
         return groupId;
     }
 
-    /** The loop that owns the group. */
+    /** Returns the event loop that runs the group. */
     public EventLoop loop() {
         return loop;
     }
 
-    /** A consistent picture of the replica, a moment old. Thread-safe. */
+    /** Returns a consistent view of the replica's status, which may be slightly out of date. Thread-safe. */
     public ReplicaStatus status() {
         return publisher.status();
     }
 
-    /** The term of the last entry in the log here, 0 if there is none. Thread-safe. */
+    /** Returns the term of the last entry in the local log, or 0 if there is none. Thread-safe. */
     public long lastTerm() {
         List<TermRun> runs = log.termRuns();
         return runs.isEmpty() ? 0 : runs.get(runs.size() - 1).term();
     }
 
-    /** The last change of the members that is in the log here, committed or not; null if there is none. Thread-safe. */
+    /**
+     * Returns the newest configuration entry in the local log, whether committed or not, or null if the log has none.
+     * Thread-safe.
+     */
     public @Nullable Configuration lastConfiguration() {
         List<LogEntry> changes = log.configurationEntries();
         return changes.isEmpty()
@@ -200,42 +212,48 @@ public final class ReplicaGroup implements EventLoop.Ticker {
                 : Configuration.decode(changes.get(changes.size() - 1).payload());
     }
 
-    /** Why the replica must not be opened again with the log and the state that it had; null if it may. Thread-safe. */
+    /**
+     * Returns the exception which shows that the replica must discard its log and state before it is reopened, or null
+     * if both can be reused. Thread-safe.
+     */
     public @Nullable HistoryReplacedException replaced() {
         return replaced;
     }
 
-    /** Each other member's progress, by its id, as the leader sees it; empty if this replica does not lead. */
+    /**
+     * Returns the leader's view of each other member's progress, or an empty list if this replica is not the leader.
+     * Members are identified by member ID.
+     */
     public List<PeerProgress> progress() {
         return failed || closed ? List.of() : core.progress();
     }
 
-    /** The members as of the newest entry, committed or not; by their ids. */
+    /** Returns the newest configuration, whether committed or not. Members are identified by member ID. */
     public Configuration configuration() {
         return core.configuration();
     }
 
     /**
-     * The monotonic time (ns) for which the local state is known to contain everything acknowledged before it;
-     * {@link Long#MIN_VALUE} if there is none.
+     * Returns a monotonic time in nanoseconds such that the local state is known to contain all writes acknowledged
+     * before that time. Returns {@link Long#MIN_VALUE} if no such time is known.
      */
     public long freshAsOfNanos() {
         return reads.freshAsOfNanos();
     }
 
-    /** The time that this replica stamps on commands as leader, in milliseconds since 1970. */
+    /** Returns the timestamp that this replica assigns to commands as leader, in milliseconds since the epoch. */
     public long clockMillis() {
         return clock.millis(loop.wallMillis(), loop.nowNanos());
     }
 
-    /** By how many milliseconds that time is ahead of this node's clock. Thread-safe. */
+    /** Returns the milliseconds by which {@link #clockMillis()} is ahead of this node's wall clock. Thread-safe. */
     public long clockAheadMillis() {
         return clock.aheadMillis();
     }
 
-    // ---- what callers ask
+    // ---- requests from callers
 
-    /** Puts a command up for replication. {@code payload} passes to the group. */
+    /** Proposes a command for replication. The group takes ownership of {@code payload}. */
     public void propose(byte[] payload, ProposalCallback callback) {
         if (failed || closed) {
             callback.notProposed(Refusal.FAILED, null);
@@ -251,12 +269,13 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     /**
-     * Takes no more proposals into the log until {@link #thaw}, for at most {@code maxNanos}; they wait. Tells
-     * {@code callback} when everything before is applied. Only a leader does so, and for one at a time.
+     * Holds back proposals until {@link #thaw} is called, for at most {@code maxNanos}. {@code callback} is notified
+     * once all earlier entries have been applied. Only a leader can be frozen, and only one freeze can be active at a
+     * time.
      */
     public void freeze(long maxNanos, FreezeCallback callback) {
         if (failed || closed) {
-            callback.broken("the replica serves no more");
+            callback.broken("the replica has stopped");
             return;
         }
         freeze.begin(core.role() == Role.LEADER, loop.nowNanos(), maxNanos, callback);
@@ -264,10 +283,10 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     /**
-     * Takes proposals again.
+     * Ends a freeze and resumes the proposals.
      *
-     * @param token of the freeze
-     * @return whether the group stood still until now, in the same term
+     * @param token the token that was passed to {@link FreezeCallback#frozen}
+     * @return whether the group was frozen without interruption, and in the same term, until this call
      */
     public boolean thaw(long token) {
         boolean lasted = freeze.thaw(token, loop.nowNanos());
@@ -275,7 +294,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         return lasted;
     }
 
-    /** Asks for a linearizable read point. All requests of one iteration share one round. */
+    /** Starts a linearizable read. All reads of one event-loop iteration share one ReadIndex request. */
     public void read(ReadCallback callback) {
         if (failed || closed) {
             callback.failed(Refusal.FAILED, null);
@@ -285,7 +304,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         loop.markDirty(this);
     }
 
-    /** Changes the group's members by one. */
+    /** Proposes a change to a single member of the group. */
     public void changeMembers(MemberChange change, MembershipCallback callback) {
         if (failed || closed) {
             callback.refused("the replica has failed or is closed");
@@ -308,20 +327,23 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         loop.markDirty(this);
     }
 
-    /** Who leads the group, and how to change that. */
+    /** Returns the operations that influence which replica leads the group. */
     public Leadership leadership() {
         return leadership;
     }
 
-    /** Whether this replica leads the term of the entry at {@code index}: then it proposed it, and since its start. */
+    /**
+     * Returns whether this replica is the leader of the term of the entry at {@code index}. If so, this replica
+     * proposed the entry and has not restarted since.
+     */
     public boolean leadsTermOf(long index) {
         return core.role() == Role.LEADER && core.termAt(index) == core.term();
     }
 
     /**
-     * Makes a durable copy of the state as it is now.
+     * Writes a checkpoint of the current state.
      *
-     * @param background writes it; may block
+     * @param background the executor that writes the checkpoint; its threads must be allowed to block
      */
     public void checkpoint(Executor background, CheckpointCallback callback) {
         if (failed || closed) {
@@ -337,9 +359,9 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     /**
-     * Lets the log go as far as the copies of the state allow.
+     * Compacts the log as far as the checkpoints allow.
      *
-     * @param pressing whether the log must not grow any more, no matter how far the other replicas are
+     * @param pressing whether the log must stop growing, even if lagging followers then need a snapshot
      */
     public void compact(boolean pressing) {
         if (serves()) {
@@ -347,14 +369,14 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         }
     }
 
-    /** Whether the replica takes part: it has neither failed nor been closed. */
+    /** Returns whether the replica is running, which means that it has neither failed nor been closed. */
     boolean serves() {
         return !failed && !closed;
     }
 
-    // ---- what others say
+    // ---- events from other nodes
 
-    /** Takes a message from another replica. */
+    /** Handles a message from another replica. */
     public void receive(String fromMember, RaftMessage message) {
         if (failed || closed) {
             return;
@@ -362,7 +384,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         guarded(() -> core.step(fromMember, message));
     }
 
-    /** Takes a hint of the failure detector. */
+    /** Handles a reachability hint from the failure detector. */
     public void peerReachable(String node, boolean reachable) {
         if (failed || closed) {
             return;
@@ -392,11 +414,11 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         });
     }
 
-    /** Lets the core do something; the replica fails if that does. */
+    /** Runs an operation on the core and schedules the group for processing. An exception stops the replica. */
     void guarded(Runnable step) {
         try {
             if (core.isQuiescent()) {
-                core.tick(loop.nowNanos(), clockMillis()); // its time has stood still
+                core.tick(loop.nowNanos(), clockMillis()); // A quiescent core has received no ticks.
             }
             step.run();
             loop.markDirty(this);
@@ -405,9 +427,9 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         }
     }
 
-    // ---- what follows from it
+    // ---- executing effects
 
-    /** Emits what the events of this iteration lead to. */
+    /** Executes the effects of this event-loop iteration's events. */
     void process(EventLoop.LoopBatch batch) {
         if (failed || closed) {
             return;
@@ -424,7 +446,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             carryOutAll(batch);
             Incoming incoming = checkpoints.takeIncoming();
             if (incoming != null) {
-                // After all that was decided before it, so that the log's records stand in the same order.
+                // The snapshot is installed after all earlier effects, so that the log records are in the same order as
+                // the core's decisions.
                 install(incoming, batch);
                 carryOutAll(batch);
             }
@@ -435,7 +458,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             if (recoversMemory && !core.memoryLost()) {
                 recoversMemory = false;
                 if (core.role() != Role.LEADER) {
-                    LOG.info("{}: has recovered what it may have lost with its memory", GroupName.of(groupId));
+                    LOG.info("{}: has recovered the unsynced log entries that it may have lost", GroupName.of(groupId));
                 }
                 writes.addMemoryRecovered(batch);
             }
@@ -520,7 +543,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         Snapshot snapshot = incoming.snapshot();
         try (incoming) {
             if (!core.acceptsSnapshot(snapshot.index())) {
-                // The log got further meanwhile: the state must not be taken back.
+                // The state machine has advanced in the meantime and must not be rolled back.
                 core.snapshotFailed();
                 return;
             }
@@ -528,7 +551,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
                 incoming.install();
             } catch (RuntimeException e) {
                 LOG.warn(
-                        "{}: the state fetched, as of entry {}, cannot be used",
+                        "{}: the fetched snapshot at index {} cannot be installed and will be fetched again",
                         GroupName.of(groupId),
                         snapshot.index(),
                         e);
@@ -542,7 +565,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         }
     }
 
-    /** The writes of {@code mark} are durable: acknowledgements that waited for them may leave. */
+    /** Reports to the core that the writes of {@code mark} are durable, and sends the messages that waited for them. */
     void durable(LogWrites.DurabilityMark mark) {
         if (failed || closed) {
             return;
@@ -562,7 +585,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
                 transport.send(outbound.to(), groupId, outbound.message());
             }
         } catch (RuntimeException | Error e) {
-            // Not let out: the other groups of the same batch wait for the same news.
+            // The exception is not propagated, because the other groups of the same batch must still be notified.
             fail("the replica failed", e);
         }
     }
@@ -589,7 +612,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
                 found -> core.logRead(read.peer(), read.fromIndex(), found));
     }
 
-    /** Tells the core which of new members can be reached, as far as that is known. */
+    /** Passes the known reachability of the members to the core after the configuration has changed. */
     private void hintReachable() {
         Configuration configuration = core.configuration();
         if (!configuration.equals(knownConfiguration)) {
@@ -607,9 +630,9 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         return member == null ? null : MemberId.node(member);
     }
 
-    // ---- the end
+    // ---- stopping
 
-    /** Stops the replica for good. */
+    /** Stops the replica permanently because of a failure. */
     void fail(String reason, Throwable cause) {
         if (failed || closed) {
             return;
@@ -621,13 +644,13 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         publisher.publishFailure();
         release();
         answers.tell(() -> {
-            // Last, as there may be no memory for it.
-            LOG.error("{}: {}; this replica serves no more", GroupName.of(groupId), reason, cause);
+            // Logging comes last because it may run out of memory.
+            LOG.error("{}: {}; this replica has stopped serving", GroupName.of(groupId), reason, cause);
             listener.failed(groupId, reason, cause);
         });
     }
 
-    /** Stops taking part and answers all that waits. Idempotent. */
+    /** Stops the replica and completes all pending requests. This method is idempotent. */
     public void close() {
         if (!closed) {
             closed = true;
@@ -638,7 +661,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     private void release() {
         timer.stop();
         runProgressWaiters();
-        freeze.breakUp("the replica serves no more");
+        freeze.breakUp("the replica has stopped");
         proposals.failAll();
         reads.failAll();
         checkpoints.close();

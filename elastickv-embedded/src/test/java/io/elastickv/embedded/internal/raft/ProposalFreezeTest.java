@@ -178,10 +178,10 @@ class ProposalFreezeTest {
             freeze(replica, "f");
             replica.manual.run(() -> replica.propose("a"));
             replica.manual.run(replica.group::close);
-            assertThat(recorded).containsExactly("f frozen at 1 in 1", "f broken: the replica serves no more");
+            assertThat(recorded).containsExactly("f frozen at 1 in 1", "f broken: the replica has stopped");
             assertThat(replica.outcomes.recorded()).containsExactly("a not proposed FAILED null");
             freeze(replica, "g");
-            assertThat(recorded).last().isEqualTo("g broken: the replica serves no more");
+            assertThat(recorded).last().isEqualTo("g broken: the replica has stopped");
         }
     }
 }

@@ -10,27 +10,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's part of the node's log. It shows what is durable: what a batch adds becomes visible just before the
- * batch's completion is called. Thread-safe.
+ * One Raft group's part of the node's log. The accessors reflect only durable records. The records of a batch become
+ * visible just before the batch's completion is called. The <em>base</em> is the index up to which the group's entries
+ * have been compacted. This class is thread-safe.
  */
 public final class GroupLog {
 
     private final int groupId;
     private final NodeLog log;
 
-    /** With what is being written; only who has the {@link WriterRole} touches it. */
+    /**
+     * The state including the records that are being written. Only the holder of the {@link WriterRole} accesses it.
+     */
     private GroupState pending = new GroupState();
 
-    /** What is durable; guarded by this. */
+    /** The state that results from the durable records. Guarded by this. */
     private GroupState durable = new GroupState();
 
-    /** Guarded by this, like all that follows. */
+    /** Guarded by this, as are all the following fields. */
     private final SparseIndex positions = new SparseIndex();
 
     private final List<LogEntry> configurations = new ArrayList<>();
     private long forgottenUpToTerm;
 
-    /** In which segments the newest records are that say what the state is; 0 if none does. */
+    /** The segment that contains the newest record of each kind, or 0 if there is no such record. */
     private long hardStateSegment;
 
     private long commitSegment;
@@ -51,57 +54,61 @@ public final class GroupLog {
         return groupId;
     }
 
-    /** Term and vote; term 0 without a vote if none was ever written. */
+    /** Returns the term and vote. If none were ever written, returns term 0 without a vote. */
     public synchronized HardState hardState() {
         return durable.hardState;
     }
 
-    /** The first index that can be read: one past the base, 1 without one. */
+    /** Returns the first index that can be read, which is the index after the base, or 1 if there is no base. */
     public synchronized long firstIndex() {
         return durable.firstIndex;
     }
 
-    /** The index of the last entry, {@code firstIndex() - 1} if there is none. */
+    /** Returns the index of the last entry, or {@code firstIndex() - 1} if there are no entries. */
     public synchronized long lastIndex() {
         return durable.lastIndex;
     }
 
-    /** The highest commit index that was written, at most {@link #lastIndex}: the real one may be higher. */
+    /**
+     * Returns the highest commit index that was written, which is at most {@link #lastIndex}. The group's actual commit
+     * index may be higher.
+     */
     public synchronized long commitIndex() {
         return durable.commitIndex;
     }
 
-    /** The term of the entry at {@code firstIndex() - 1}, 0 if that is 0. */
+    /** Returns the term of the entry at {@code firstIndex() - 1}, or 0 if that index is 0. */
     public synchronized long baseTerm() {
         return durable.baseTerm;
     }
 
-    /** The entries of kind CONFIGURATION from {@link #firstIndex} on, ascending. */
+    /** Returns the configuration entries from {@link #firstIndex} onward, in ascending order. */
     public synchronized List<LogEntry> configurationEntries() {
         return List.copyOf(configurations);
     }
 
-    /** Whether nothing is durable of this group. */
+    /** Returns whether the log has no durable state for this group. */
     public synchronized boolean isUnwritten() {
         return durable.lastIndex == 0 && durable.hardState.equals(HardState.INITIAL);
     }
 
     /**
-     * Whether entries that this group acknowledged may be missing (term and vote never are). Stays so over further
-     * restarts, until {@link LogBatch#addMemoryRecovered}. False for a group of which the log never held anything.
+     * Returns whether entries that this replica has acknowledged may be missing. The term and the vote are never
+     * missing. The result stays true across restarts until a {@link LogBatch#addMemoryRecovered} record is written. The
+     * result is false for a group that the log has never stored.
      */
     public synchronized boolean memoryLost() {
         return forgottenUpToTerm > 0;
     }
 
-    /** The last term of which entries may be missing if {@link #memoryLost}; 0 otherwise. */
+    /** Returns the highest term whose entries may be missing, or 0 if {@link #memoryLost} is false. */
     public synchronized long forgottenUpToTerm() {
         return forgottenUpToTerm;
     }
 
     /**
-     * The terms of the entries and of the one before the first, ascending by index; a run ends where the next one
-     * begins, or at {@link #lastIndex}.
+     * Returns the terms of the entries and of the base, in ascending order of index. Each run ends where the next run
+     * begins, and the last run ends at {@link #lastIndex}.
      */
     public synchronized List<TermRun> termRuns() {
         return durable.terms.toList();
@@ -110,35 +117,38 @@ public final class GroupLog {
     /**
      * Reads entries asynchronously.
      *
-     * <p>If entries were compacted meanwhile, the callback gets an {@link EntriesGoneException}.
+     * <p>If the entries have been compacted, the callback receives an {@link EntriesGoneException}.
      *
-     * @param fromIndex the first index wanted; the result is empty if it is behind the last entry
-     * @param toIndexInclusive the last index wanted
-     * @param maxEntries at most so many entries; positive
-     * @param maxBytes at most so many bytes of payload, but always one entry
+     * @param fromIndex the index of the first entry to read; the result is empty if this index is after the last entry
+     * @param toIndexInclusive the index of the last entry to read
+     * @param maxEntries the maximum number of entries, which must be positive
+     * @param maxBytes the maximum total payload size; the first entry is returned even if it is larger
      */
     public void read(long fromIndex, long toIndexInclusive, int maxEntries, long maxBytes, LogReadCallback callback) {
         log.reader().read(this, fromIndex, toIndexInclusive, maxEntries, maxBytes, callback);
     }
 
     /**
-     * Like {@link #read}, but waits: for recovery and tests, never on an event loop.
+     * Reads entries like {@link #read}, but blocks until they are available. This method is for recovery and tests, and
+     * must not be called on an event loop.
      *
      * @throws LogException if the entries cannot be read
-     * @throws EntriesGoneException if they are not in the log any more
+     * @throws EntriesGoneException if the entries have been compacted
      */
     public List<LogEntry> readNow(long fromIndex, long toIndexInclusive, int maxEntries, long maxBytes) {
         return log.reader().readNow(this, fromIndex, toIndexInclusive, maxEntries, maxBytes);
     }
 
-    /** How many points the index on the heap has. */
+    /** Returns the number of points in the in-memory index. */
     synchronized int indexPoints() {
         return positions.size();
     }
 
     /**
-     * Of who has the {@link WriterRole}: whether record {@code i} of {@code batch} may be written; null, or what is
-     * wrong.
+     * Validates record {@code i} of {@code batch} and applies it to the pending state. The caller must hold the
+     * {@link WriterRole}.
+     *
+     * @return null if the record may be written, or otherwise the reason why it is invalid
      */
     @Nullable
     String accept(LogBatch batch, int i) {
@@ -158,8 +168,8 @@ public final class GroupLog {
         } else if (item == null) {
             long index = batch.commitIndex(i);
             if (index > pending.lastIndex) {
-                // Of the entries that it is about some are still to come, and may replace those that are here.
-                return "commit index " + index + " is behind the last entry, " + pending.lastIndex;
+                // Some of the committed entries have not been added yet, and they may replace existing entries.
+                return "commit index " + index + " is beyond the last entry, " + pending.lastIndex;
             }
             pending.commit(index);
         }
@@ -167,14 +177,14 @@ public final class GroupLog {
     }
 
     /**
-     * Of who has the role, too: the records of the batch from {@link LogBatch#published} to {@code to - 1} are durable,
-     * the first of them at {@link LogBatch#position}. Both go on with each record, so that it can be called again after
-     * an {@link OutOfMemoryError}.
+     * Makes the batch's durable records from {@link LogBatch#published} to {@code to - 1} visible. The first of these
+     * records is at {@link LogBatch#position}. Both fields advance with each record, so the call can be repeated after
+     * an {@link OutOfMemoryError}. The caller must hold the {@link WriterRole}.
      */
     synchronized void publish(LogBatch batch, int to) {
         while (batch.published < to) {
             publishOne(batch, batch.published, batch.position);
-            batch.shown(batch.published + 1);
+            batch.markPublished(batch.published + 1);
         }
     }
 
@@ -200,11 +210,16 @@ public final class GroupLog {
             remembers(at);
         }
         if (refusal != null) {
-            throw new IllegalStateException(GroupName.of(groupId) + ": written, although " + refusal);
+            throw new IllegalStateException(GroupName.of(groupId) + ": an invalid record was written: " + refusal);
         }
     }
 
-    /** An entry is durable at {@code position}. This and what follows are called by recovery, too. */
+    /**
+     * Applies a durable entry that is stored at {@code position}. Recovery also calls this method and the following
+     * ones.
+     *
+     * @return null on success, or otherwise the reason why the entry is invalid
+     */
     synchronized @Nullable String appended(long index, long term, long position, long bytes) {
         boolean replaces = index <= durable.lastIndex;
         String refusal = durable.append(index, term);
@@ -221,18 +236,18 @@ public final class GroupLog {
         return null;
     }
 
-    /** The entry appended last is a configuration. */
+    /** Records that the entry that was just appended is a configuration. */
     synchronized void configured(LogEntry entry) {
         configurations.add(entry);
     }
 
-    /** Term and vote are durable. */
+    /** Applies a durable term and vote. Returns null on success, or otherwise the reason why they are invalid. */
     synchronized @Nullable String persisted(HardState hardState, long position) {
         hardStateSegment = SparseIndex.sequence(position);
         return durable.hardState(hardState);
     }
 
-    /** The hint is durable. */
+    /** Applies a durable commit index record. */
     synchronized void committed(long index, long position) {
         durable.commit(index);
         if (index >= durable.commitIndex) {
@@ -240,7 +255,7 @@ public final class GroupLog {
         }
     }
 
-    /** The base is durable. */
+    /** Applies a durable base record. Returns null on success, or otherwise the reason why the base is invalid. */
     synchronized @Nullable String based(long index, long term, boolean replacesAll, long position) {
         String refusal = durable.base(index, term, replacesAll);
         if (refusal == null && index == durable.base) {
@@ -255,7 +270,7 @@ public final class GroupLog {
         return refusal;
     }
 
-    /** The group's end is durable. */
+    /** Applies a durable record that removes the group. */
     synchronized void removed() {
         durable = new GroupState();
         positions.clear();
@@ -268,45 +283,49 @@ public final class GroupLog {
     }
 
     /**
-     * That memory was lost is durable.
+     * Applies a durable record that reports a log loss.
      *
-     * @param upToTerm 0 if an earlier version wrote it: then the term that the group was in
+     * @param upToTerm the highest term whose entries may be missing. An earlier release wrote 0 here, in which case the
+     *     group's current term is used.
      */
     synchronized void forgot(long upToTerm, long position) {
         forgottenUpToTerm = upToTerm > 0 ? upToTerm : Math.max(1, durable.hardState.term());
         memorySegment = SparseIndex.sequence(position);
     }
 
-    /** That memory was recovered is durable. */
+    /** Applies a durable record that reports the recovery from a log loss. */
     synchronized void remembers(long position) {
         forgottenUpToTerm = 0;
         memorySegment = SparseIndex.sequence(position);
     }
 
-    /** Before the first record of a log whose beginning is gone. */
-    synchronized void setAdrift() {
-        durable.setAdrift();
+    /** Records that the log's oldest segments have been freed. Must be called before the first record is replayed. */
+    synchronized void setUnanchored() {
+        durable.setUnanchored();
     }
 
-    /** After recovery, before the writer thread starts; null, or what is wrong. */
+    /**
+     * Finishes the recovery, before the writer thread starts. Returns null, or a description of the missing entries.
+     */
     synchronized @Nullable String recovered() {
         String problem = durable.settle();
         pending = durable.copy();
         return problem;
     }
 
-    /** Whether there is anything that the log has to remember. */
+    /** Returns whether the log has any durable state for this group. */
     synchronized boolean isKnown() {
         return durable.lastIndex > 0 || !durable.hardState.equals(HardState.INITIAL);
     }
 
-    /** The segment of the first entry, {@link Long#MAX_VALUE} without any. */
+    /** Returns the segment that contains the first entry, or {@link Long#MAX_VALUE} if there are no entries. */
     synchronized long firstSegment() {
         return durable.hasEntries() ? positions.segmentOf(durable.firstIndex) : Long.MAX_VALUE;
     }
 
     /**
-     * Adds again what is written only in segments before {@code start}, entries apart. Nothing may be being written.
+     * Adds a copy of each state record (everything except entries) that exists only in segments before {@code start} to
+     * {@code batch}. No write may be in progress.
      */
     synchronized void carryOver(LogBatch batch, long start) {
         if (hardStateSegment != 0 && hardStateSegment < start) {
@@ -323,7 +342,10 @@ public final class GroupLog {
         }
     }
 
-    /** What the reader needs to read these entries without any lock; null if there are none. */
+    /**
+     * Returns the information that the reader needs to read the given entries without a lock, or null if the range
+     * contains no entries.
+     */
     synchronized @Nullable ReadPlan plan(long from, long to, int maxEntries) {
         if (from < durable.firstIndex) {
             throw gone(from);
@@ -338,18 +360,18 @@ public final class GroupLog {
         return new ReadPlan(groupId, from, last, positions.points(from, last), durable.terms.copy());
     }
 
-    /** Entry {@code index} was there and is not any more. */
+    /** Returns the exception which reports that the entry at {@code index} has been compacted. */
     synchronized EntriesGoneException gone(long index) {
         return new EntriesGoneException(groupId, index, durable.firstIndex);
     }
 
     /**
-     * Entries {@code from} to {@code to}, and where they were when the plan was made: the log never changes in place,
-     * but a segment that is not needed any more is written again.
+     * The locations of the entries {@code from} to {@code to} at the time when the plan was created. Records never
+     * change in place, but a segment's file may be reused once the segment has been freed.
      */
     record ReadPlan(int groupId, long from, long to, SparseIndex.Points points, TermRuns terms) {
 
-        /** The first segment to read. */
+        /** Returns the first segment to read. */
         long firstSegment() {
             return SparseIndex.sequence(points.positions()[0]);
         }

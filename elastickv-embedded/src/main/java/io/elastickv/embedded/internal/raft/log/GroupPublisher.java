@@ -76,7 +76,7 @@ final class GroupPublisher {
             if (group != null) {
                 group.publish(batch, end);
             } else {
-                batch.shown(end); // Node records belong to no group.
+                batch.markPublished(end); // Node records belong to no group.
             }
         }
     }

@@ -47,7 +47,7 @@ final class GroupState {
      */
     boolean restarted;
 
-    private boolean adrift;
+    private boolean unanchored;
 
     GroupState() {
         this(new TermRuns(), HardState.INITIAL);
@@ -66,13 +66,13 @@ final class GroupState {
         copy.firstIndex = firstIndex;
         copy.lastIndex = lastIndex;
         copy.commitIndex = commitIndex;
-        copy.adrift = adrift;
+        copy.unanchored = unanchored;
         return copy;
     }
 
     /** Records that the replay starts in the middle of the log. Must be called before the first record is applied. */
-    void setAdrift() {
-        adrift = true;
+    void setUnanchored() {
+        unanchored = true;
     }
 
     boolean hasEntries() {
@@ -85,7 +85,7 @@ final class GroupState {
      */
     @Nullable
     String append(long index, long term) {
-        restarted = adrift && index > 0 && (index < firstIndex || index > lastIndex + 1);
+        restarted = unanchored && index > 0 && (index < firstIndex || index > lastIndex + 1);
         if (restarted) {
             terms.clear();
             firstIndex = index;
@@ -126,7 +126,7 @@ final class GroupState {
             }
             terms.clear();
             lastIndex = index;
-            adrift = false;
+            unanchored = false;
         } else if (index < base || index == 0) {
             return null;
         } else if (contradicts(index, term)) {
@@ -136,7 +136,7 @@ final class GroupState {
             setBase(index, term); // Still unanchored: a later base or an earlier entry must close the gap.
             return null;
         } else if (hasEntries()) {
-            adrift = false;
+            unanchored = false;
         } else {
             lastIndex = index;
         }
@@ -152,7 +152,7 @@ final class GroupState {
             return term != baseTerm;
         }
         if (index > lastIndex) {
-            return hasEntries() || !adrift;
+            return hasEntries() || !unanchored;
         }
         return index >= firstIndex && terms.termAt(index) != term;
     }
@@ -169,7 +169,7 @@ final class GroupState {
         if (base > 0 && firstIndex == base + 1) {
             terms.beginAt(base, baseTerm);
         }
-        adrift = false;
+        unanchored = false;
         return firstIndex == base + 1
                 ? null
                 : "entries " + (base + 1) + " to " + (firstIndex - 1) + " are missing before entry " + firstIndex;

@@ -234,7 +234,7 @@ public final class LogBatch {
     }
 
     /** Marks the records before index {@code end} as published. */
-    void shown(int end) {
+    void markPublished(int end) {
         while (published < end) {
             position += recordBytes(published);
             published++;

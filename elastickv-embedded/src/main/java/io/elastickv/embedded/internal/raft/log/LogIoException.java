@@ -5,7 +5,10 @@ import io.elastickv.embedded.internal.files.FileErrors;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The disk refused: full, not permitted, broken. The message says what to do. */
+/**
+ * Indicates an I/O error, such as a full disk, a missing permission or a hardware fault. The message includes the
+ * remedy.
+ */
 public final class LogIoException extends LogException {
 
     private final Path file;
@@ -15,7 +18,7 @@ public final class LogIoException extends LogException {
         this.file = file;
     }
 
-    /** The file or directory concerned. */
+    /** Returns the affected file or directory. */
     public Path file() {
         return file;
     }

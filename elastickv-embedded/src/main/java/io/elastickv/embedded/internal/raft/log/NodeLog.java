@@ -16,22 +16,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The write-ahead log of a node: one sequence of segment files for all of its Raft groups, with group commit. Batches
- * of any number of event loops that wait at the same time are written as one frame and made durable by one fdatasync.
+ * The write-ahead log of a node. All Raft groups of the node share one sequence of segment files. The log uses group
+ * commit: batches that are queued at the same time, by any number of event loops, are written as one frame and made
+ * durable by one fdatasync.
  *
- * <p>Any failure to write or sync, and any damage found while reading, poisons the log for good: the batches that wait
- * and all later ones fail, nothing is acknowledged any more, as after a failed sync nobody knows what is on the disk
- * (Rebello et al., "Can Applications Recover from fsync Failures?", USENIX ATC 2020). The remedy is in the message; a
- * restart finds everything that was acknowledged.
+ * <p>A failed write or sync, or corruption found during a read, permanently <em>poisons</em> the log. All queued and
+ * later batches then fail, because the content of the disk is unknown after a failed sync (Rebello et al., "Can
+ * Applications Recover from fsync Failures?", USENIX ATC 2020). The exception's message includes the remedy. After a
+ * failed write or sync, a restart recovers all acknowledged data.
  *
- * <p>A segment of which no group has entries after its base is freed by the writer, and written again later: see
- * {@link LogBatch#addBase}. So the oldest entry that is needed holds the log: see {@link #groupsPinning}.
+ * <p>Each group has a <em>base</em>, which is the index up to which its entries have been compacted (see
+ * {@link LogBatch#addBase}). Once a segment contains no entry after any group's base, the writer frees the segment and
+ * later reuses its file. The oldest needed entry therefore determines the size of the log; see {@link #groupsPinning}.
  *
- * <p>With {@link Durability#MEMORY} term, vote, members and removal are synced all the same, as they must never be
- * forgotten. What else was written may be gone when the operating system ends without the log having been closed: then
- * the groups know it ({@link GroupLog#memoryLost}).
+ * <p>Terms, votes, configurations and group removals must never be lost, so they are synced even with
+ * {@link Durability#MEMORY}. In that mode, other records may be lost if the operating system stops while the log is
+ * open. The affected groups then report the loss through {@link GroupLog#memoryLost}.
  *
- * <p>Thread-safe. Only one process may have a directory open; seeing to that is the caller's business.
+ * <p>This class is thread-safe. The caller must ensure that only one process has the directory open.
  */
 public final class NodeLog implements AutoCloseable {
 
@@ -66,7 +68,7 @@ public final class NodeLog implements AutoCloseable {
         if (!lost.isEmpty()) {
             LOG.warn(
                     "node {}: the log in {} was written without fsync (Durability.MEMORY) and the"
-                            + " operating system has ended"
+                            + " operating system may have restarted"
                             + " since: {} groups may have lost entries that they had acknowledged",
                     options.nodeName(),
                     options.directory(),
@@ -76,11 +78,11 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Opens the log, creating it if the directory holds none, and reads all of it.
+     * Opens and replays the log, or creates a new log if the directory contains none.
      *
-     * @throws LogCorruptException if acknowledged data is damaged or missing
-     * @throws LogFormatException if another version wrote it, whose format is not known
-     * @throws LogIoException if the disk refuses
+     * @throws LogCorruptException if acknowledged data is corrupt or missing
+     * @throws LogFormatException if the log has a format that this release cannot read
+     * @throws LogIoException if an I/O error occurs
      */
     public static NodeLog open(NodeLogOptions options) {
         NodeLog log = new NodeLog(options);
@@ -93,13 +95,13 @@ public final class NodeLog implements AutoCloseable {
         return log;
     }
 
-    /** What the log holds of a group: nothing, if it never saw it. */
+    /** Returns the log of the given group, which is empty if the group has never been written. */
     public GroupLog group(int groupId) {
         GroupLog group = groups.get(groupId);
         return group != null ? group : groups.computeIfAbsent(groupId, id -> new GroupLog(id, this));
     }
 
-    /** The groups of which there is anything here: term, vote, a base, entries. */
+    /** Returns the IDs of the groups that have a term, a vote, a base or entries in this log. */
     public Set<Integer> groups() {
         return groupsThat(GroupLog::isKnown);
     }
@@ -115,11 +117,11 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Hands a batch over to be written. Does not wait; how much may be under way is the callers' business to bound. The
-     * batches of one thread become durable in the order of their submission. If the log is poisoned or closed, the
-     * completion is told so.
+     * Submits a batch for writing and returns immediately. The callers are responsible for limiting the amount of data
+     * in flight. The batches of one thread become durable in the order of their submission. If the log is poisoned or
+     * closed, the batch's completion receives the failure.
      *
-     * @throws IllegalArgumentException if an entry is larger than the options allow; nothing happened then
+     * @throws IllegalArgumentException if an entry is larger than the options allow; the batch is then not submitted
      */
     public void submit(LogBatch batch) {
         check(batch);
@@ -127,27 +129,28 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Like {@link #submit}, but wakes nobody: only for a thread that calls {@link #commitHere} soon afterwards,
-     * whatever happens. Until then the batch may stay unwritten.
+     * Submits a batch like {@link #submit}, but does not wake the writer thread. The calling thread must call
+     * {@link #commitHere} soon afterwards, even if an exception occurs. Until then the batch may remain unwritten.
      */
     public void submitQuietly(LogBatch batch) {
         check(batch);
         writer.submitQuietly(batch);
     }
 
-    /** Has the writer thread write what was submitted quietly. Any thread. */
+    /** Wakes the writer thread to write the batches from {@link #submitQuietly}. May be called from any thread. */
     public void commitSoon() {
         writer.commitSoon();
     }
 
     /**
-     * Has written what waits. If that is little, the disk was quick of late and nobody else writes, the calling thread
-     * does it, and the completions are called before this returns: for a lone write that is quicker and cheaper than to
-     * have another thread do it. Otherwise the log's own thread does it, and this returns at once.
+     * Ensures that the queued batches are written. The calling thread writes the batches itself if they are small, the
+     * disk has been fast recently, and no other thread is writing. The completions are then called before this method
+     * returns. For an isolated write, this is faster and cheaper than a handoff to another thread. In all other cases,
+     * the writer thread writes the batches and this method returns immediately.
      *
-     * @param starved whether the caller is starved of processor time. It then takes on more, and bears with a slower
-     *     disk, as it would spend that time waiting for a processor otherwise
-     * @return whether the calling thread did it
+     * @param starved whether the caller is starved of CPU time. A starved caller writes more records itself and
+     *     tolerates a slower disk, because it would otherwise spend that time waiting for a CPU.
+     * @return whether the calling thread wrote the batches
      */
     public boolean commitHere(boolean starved) {
         return writer.commitHere(starved);
@@ -161,7 +164,7 @@ public final class NodeLog implements AutoCloseable {
         batch.markSubmitted();
     }
 
-    /** Whether the log refuses everything from now on. */
+    /** Returns whether the log has failed and rejects all further requests. */
     public boolean isPoisoned() {
         return failure.get() != null;
     }
@@ -172,8 +175,9 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Sets who is told once why the log is poisoned, also if nobody waits for what cannot be written; on the log's
-     * threads, at once if it is poisoned already. Must neither block nor throw.
+     * Sets the listener that is notified once when the log is poisoned, even if no batch is waiting. The listener runs
+     * on the thread that detects the failure, or immediately if the log is already poisoned. The listener must not
+     * block or throw.
      */
     public void onFailure(Consumer<Throwable> listener) {
         AtomicBoolean told = new AtomicBoolean();
@@ -188,15 +192,18 @@ public final class NodeLog implements AutoCloseable {
         }
     }
 
-    /** Why the log is poisoned; null if it is not. */
+    /** Returns the failure that poisoned the log, or null if the log is not poisoned. */
     public @Nullable Throwable failure() {
         return failure.get();
     }
 
     /**
-     * In stepped mode ({@link NodeLogOptions#withStepping}): one group commit of the batches that wait, their
-     * completions, then the reads that wait, all on the calling thread; false if nothing waited. A log in this mode is
-     * used by one thread only; one that is not closed leaves its files as a killed process does.
+     * Performs one step in stepped mode (see {@link NodeLogOptions#withStepping}). A step writes the queued batches in
+     * one group commit, calls their completions, and then executes the queued reads, all on the calling thread. Only
+     * one thread may use a log in this mode. If the log is not closed, its files are left as a killed process would
+     * leave them.
+     *
+     * @return false if no batches or reads were queued
      */
     public boolean step() {
         checkStepped();
@@ -206,71 +213,75 @@ public final class NodeLog implements AutoCloseable {
 
     private void checkStepped() {
         if (!options.stepping()) {
-            throw new IllegalStateException("the log has threads of its own: it was not opened with stepping");
+            throw new IllegalStateException(
+                    "the log cannot be stepped because it was not opened with stepping enabled");
         }
     }
 
-    /** The first half of {@link #step} alone: a simulation takes them apart, as the threads are not in step either. */
+    /**
+     * Performs only the writes of {@link #step}. A simulation steps writes and reads separately, because the real
+     * writer and reader threads are independent too.
+     */
     public boolean stepWrites() {
         checkStepped();
         return writer.step();
     }
 
-    /** The second half of {@link #step} alone. */
+    /** Performs only the reads of {@link #step}. */
     public boolean stepReads() {
         checkStepped();
         return reader.step();
     }
 
-    /** In stepped mode: whether batches wait. */
+    /** Returns whether any batches are queued. Used in stepped mode. */
     public boolean hasWrites() {
         return writer.hasWork();
     }
 
-    /** In stepped mode: whether reads wait. */
+    /** Returns whether any reads are queued. Used in stepped mode. */
     public boolean hasReads() {
         return reader.hasWork();
     }
 
-    /** Whether nothing happens but in {@link #step}. */
+    /** Returns whether the log is in stepped mode, in which it has no threads and works only in {@link #step}. */
     public boolean isStepped() {
         return options.stepping();
     }
 
     /**
-     * Whether entries that were acknowledged may be missing here, for any group: the log was written with
-     * {@link Durability#MEMORY}, was not closed in good order, and the operating system has been started again since.
-     * See {@link GroupLog#memoryLost}.
+     * Returns whether any group may be missing entries that it has acknowledged. This happens if the log was written
+     * with {@link Durability#MEMORY}, was not closed cleanly, and the operating system has restarted since. See
+     * {@link GroupLog#memoryLost}.
      */
     public boolean memoryLost() {
         return groups.values().stream().anyMatch(GroupLog::memoryLost);
     }
 
-    /** The bytes on disk of the segments that are in use, filled ahead or not. */
+    /** Returns the size on disk of the segments in use, including preallocated space. */
     public long sizeBytes() {
         return files.bytes();
     }
 
     /**
-     * The groups of which entries after the base are in the oldest segment: it cannot be freed before they have newer
-     * bases.
+     * Returns the groups that have entries after their base in the oldest segment. That segment cannot be freed until
+     * these groups advance their bases.
      */
     public Set<Integer> groupsPinning() {
         long start = files.start();
         return groupsThat(group -> group.firstSegment() == start);
     }
 
-    /** For how long the disk's bandwidth has been the limit since the opening, in nanoseconds. */
+    /** Returns the nanoseconds for which disk bandwidth has been the bottleneck since the log was opened. */
     public long saturatedNanos() {
         return writer.saturatedNanos();
     }
 
-    /** Counters since the opening. */
+    /** Returns the counters since the log was opened. */
     public NodeLogStats stats() {
         return writer.stats();
     }
 
-    /** Writes what was submitted, serves the reads that were asked for, then closes the files. Idempotent. */
+    /** Finishes the submitted writes and reads, and then closes the files. Calling this method again has no effect. */
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {
@@ -279,7 +290,7 @@ public final class NodeLog implements AutoCloseable {
         }
     }
 
-    /** The first segment that holds an entry which is needed, but {@code limit} at most. */
+    /** Returns the oldest segment that contains a needed entry, or {@code limit} if that is smaller. */
     long firstSegment(long limit) {
         long first = limit;
         for (GroupLog group : groups.values()) {
@@ -288,17 +299,20 @@ public final class NodeLog implements AutoCloseable {
         return first;
     }
 
-    /** Adds again what is written only in segments before {@code start}; only the writer thread. */
+    /**
+     * Adds copies of the state records that exist only in segments before {@code start} to {@code batch}. Only the
+     * writer thread may call this method.
+     */
     void carryOver(LogBatch batch, long start) {
         groups.values().forEach(group -> group.carryOver(batch, start));
     }
 
-    /** Segments before this one may be written again at any time. */
+    /** Returns the oldest segment that is needed. The files of earlier segments may be reused at any time. */
     long startSegment() {
         return files.start();
     }
 
-    /** The salt of a segment, 0 if it is not needed any more. */
+    /** Returns the salt of a segment, or 0 if the segment has been freed. */
     long salt(long sequence) {
         return files.salt(sequence);
     }
@@ -309,7 +323,11 @@ public final class NodeLog implements AutoCloseable {
 
     void poison(Throwable cause) {
         if (failure.compareAndSet(null, cause)) {
-            LOG.error("node {}: the log accepts nothing more: {}", options.nodeName(), cause.getMessage(), cause);
+            LOG.error(
+                    "node {}: the write-ahead log has failed and rejects all further writes: {}",
+                    options.nodeName(),
+                    cause.getMessage(),
+                    cause);
             failureListener.accept(cause);
         }
     }

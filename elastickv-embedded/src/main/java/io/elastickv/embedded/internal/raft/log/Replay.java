@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class Replay {
 
     private final IntFunction<GroupLog> newGroup;
-    private final boolean adrift;
+    private final boolean unanchored;
     private final Map<Integer, GroupLog> groups = new HashMap<>();
     private @Nullable GroupLog lastGroup;
 
@@ -31,11 +31,11 @@ final class Replay {
      * Creates the replay of one log.
      *
      * @param newGroup returns the initially empty log of the group with the given ID
-     * @param adrift whether the oldest segments have been freed, so that the replay starts in the middle of the log
+     * @param unanchored whether the oldest segments have been freed, so that the replay starts in the middle of the log
      */
-    Replay(IntFunction<GroupLog> newGroup, boolean adrift) {
+    Replay(IntFunction<GroupLog> newGroup, boolean unanchored) {
         this.newGroup = newGroup;
-        this.adrift = adrift;
+        this.unanchored = unanchored;
     }
 
     /** Returns the oldest segment that is needed, according to the records replayed so far. */
@@ -153,8 +153,8 @@ final class Replay {
         if (group == null || group.groupId() != id) {
             group = groups.computeIfAbsent(id, key -> {
                 GroupLog made = newGroup.apply(key);
-                if (adrift) {
-                    made.setAdrift();
+                if (unanchored) {
+                    made.setUnanchored();
                 }
                 return made;
             });
