@@ -43,6 +43,7 @@ import org.springframework.util.unit.DataSize;
  * @param electionTimeout Time without a message from the leader after which an election starts. Default: 1s.
  * @param replaceDeadNodesAfter Time after which the replicas of an unreachable node are rebuilt on other nodes.
  *     Default: 5m.
+ * @param watchHistoryMaxAge How long the changes of watched keys are kept. Default: 1h.
  * @param observeCalls Whether each operation on the store beans is recorded as a Micrometer observation.
  */
 @ConfigurationProperties(prefix = "elastickv", ignoreUnknownFields = false)
@@ -70,6 +71,7 @@ record ElastickvProperties(
         @Nullable Duration requestTimeout,
         @Nullable Duration electionTimeout,
         @Nullable Duration replaceDeadNodesAfter,
+        @Nullable Duration watchHistoryMaxAge,
         boolean observeCalls) {
 
     /**
@@ -134,6 +136,7 @@ record ElastickvProperties(
         Optional.ofNullable(requestTimeout).ifPresent(builder::requestTimeout);
         Optional.ofNullable(electionTimeout).ifPresent(builder::electionTimeout);
         Optional.ofNullable(replaceDeadNodesAfter).ifPresent(builder::replaceDeadNodesAfter);
+        Optional.ofNullable(watchHistoryMaxAge).ifPresent(builder::watchHistoryMaxAge);
         return builder;
     }
 

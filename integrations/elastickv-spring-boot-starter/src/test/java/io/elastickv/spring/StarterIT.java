@@ -125,6 +125,8 @@ class StarterIT {
                 .hasStackTraceContaining("elastickv.seed");
         assertThatThrownBy(() -> start("a", port, "elastickv.shards=0"))
                 .hasMessageContaining("elastickv.*: shards = 0");
+        assertThatThrownBy(() -> start("a", port, "elastickv.watch-history-max-age=5ms"))
+                .hasMessageContaining("watchHistoryMaxAge = PT0.005S");
         assertThat(directory).isEmptyDirectory();
     }
 
