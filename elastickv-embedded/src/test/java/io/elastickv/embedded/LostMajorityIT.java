@@ -224,7 +224,8 @@ class LostMajorityIT {
                 ElastickvNode old = cluster.node(i);
                 await().atMost(PATIENCE)
                         .untilAsserted(() -> assertThatThrownBy(() -> old.awaitReady(PATIENCE))
-                                .hasMessageContaining("was given up: the cluster was told to go on without it"));
+                                .hasMessageContaining(
+                                        "was abandoned when the cluster was told to continue without it"));
                 cluster.stop(i);
                 cluster.wipe(i);
             }

@@ -262,8 +262,9 @@ final class MembershipIT {
             }
             assertThatThrownBy(() -> view.removeReplica(0, "n1", Duration.ofSeconds(1)))
                     .isInstanceOf(UnavailableException.class)
-                    .hasMessageContaining("a replica still on node n1 after PT1S: without node n1 only 1 of 2 replicas"
-                            + " could vote now, which is no majority");
+                    .hasMessageContaining(
+                            "there is still a replica on node n1 after PT1S: without node n1 only 1 of 2 replicas"
+                                    + " could vote now, which is no majority");
             view.removeReplica(0, "n2", PATIENCE);
             cluster.restart(2);
             cluster.restart(3);
@@ -378,7 +379,7 @@ final class MembershipIT {
                     .untilAsserted(() -> assertThatThrownBy(() -> returned.awaitReady(Duration.ofSeconds(1)))
                             .isInstanceOf(UnavailableException.class)
                             .hasMessageContaining("refused: data directory")
-                            .hasMessageContaining("was given up when the node came back with directory"));
+                            .hasMessageContaining("was replaced when the node rejoined with directory"));
             assertThatThrownBy(() -> returned.store().put(b("r1"), b("x"))).isInstanceOf(UnavailableException.class);
             cluster.store(0).put(b("r1"), b("y"));
             cluster.stop(2);

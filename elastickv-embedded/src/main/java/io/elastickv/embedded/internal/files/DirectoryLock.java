@@ -19,40 +19,47 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right to write to a directory. Other processes are kept out by a lock of the system on the file {@value #FILE};
- * but the system gives up all locks that a process has on a file as soon as any part of the process closes that file,
- * be it to copy it. Therefore
+ * Grants exclusive write access to a directory. An operating system lock on the file {@value #FILE} keeps other
+ * processes out. However, the operating system releases all of a process's locks on a file as soon as any code in the
+ * process closes that file, even if the code only copied the file. This class therefore adds three safeguards:
  *
  * <ul>
- *   <li>who owns what is also kept in the process, by the identity of the files, so that the file is never opened a
- *       second time here;
- *   <li>{@link #renew} takes the lock again without letting anybody in, and finds out whether the file is still there;
- *   <li>{@link #check} finds out whether somebody else has had the directory meanwhile: every owner puts a new file in
- *       the place of the one that {@link #mark} names. Who checks before each write does not write into the files of
- *       another one, and who checks after a sync knows that the next owner will read what was synced.
+ *   <li>The JVM keeps its own set of locked directories and files, keyed by file identity, so that this class never
+ *       opens a lock file twice.
+ *   <li>{@link #renew} reacquires the lock without letting another process in, and checks that the lock file still
+ *       exists.
+ *   <li>{@link #check} detects whether another process has owned the directory in the meantime, because every new owner
+ *       replaces the file that is passed to {@link #mark}. A check before each write prevents writes to another owner's
+ *       files. A check after a sync proves that the next owner will read the synced data.
  * </ul>
  *
  * <p>Thread-safe.
  */
 public final class DirectoryLock implements AutoCloseable {
 
-    /** The file in the directory that is locked. */
+    /** The name of the lock file in the directory. */
     public static final String FILE = "lock";
 
-    /** What is held. Versions that lock the whole file exclude, and are excluded by, each of the two bytes. */
+    /**
+     * The offset of the byte that the owner keeps locked. Library versions that lock the whole file conflict with a
+     * lock on either this byte or {@link #GATE}.
+     */
     private static final long OWNED = 0;
 
-    /** Whoever takes {@link #OWNED} has this one, so that it can be let go for a moment to be renewed. */
+    /**
+     * The offset of the byte that a process must lock before it locks {@link #OWNED}. The gate lets the owner release
+     * {@link #OWNED} briefly in order to renew it.
+     */
     private static final long GATE = 1;
 
-    private static final long LATELY_NANOS = 1_000_000;
+    private static final long RECHECK_NANOS = 1_000_000;
 
-    /** What the directories and lock files are known by that are owned in this process. */
+    /** The identities of the directories and lock files that this process owns. */
     private static final Set<Object> OWNERS = new HashSet<>();
 
     /**
-     * Open lock files that are locked by the same library under another class loader: closing them would unlock them.
-     * They are used at the next attempt.
+     * Open channels to lock files that a copy of this library in another class loader has locked. Closing such a
+     * channel would release that lock, so the channel stays open and is reused by the next attempt.
      */
     private static final Map<Object, FileChannel> PARKED = new HashMap<>();
 
@@ -65,7 +72,7 @@ public final class DirectoryLock implements AutoCloseable {
     private boolean closed;
     private volatile @Nullable Mark mark;
     private volatile @Nullable String lost;
-    private volatile long checkedNanos = System.nanoTime() - LATELY_NANOS;
+    private volatile long checkedNanos = System.nanoTime() - RECHECK_NANOS;
 
     private record Mark(Path file, String content, @Nullable Object id, FileTime modified) {}
 
@@ -78,7 +85,7 @@ public final class DirectoryLock implements AutoCloseable {
         this.owned = owned;
     }
 
-    /** Takes an existing {@code directory}; null if somebody has it, in this process or in another one. */
+    /** Locks an existing directory. Returns null if this process or another process already owns the directory. */
     public static @Nullable DirectoryLock tryLock(Path directory) throws IOException {
         synchronized (OWNERS) {
             Object directoryId = idOf(directory);
@@ -89,7 +96,7 @@ public final class DirectoryLock implements AutoCloseable {
             create(file);
             Object lockId = idOf(file);
             if (OWNERS.contains(lockId)) {
-                return null; // two directories with the same file in them
+                return null; // Two directories share the same lock file.
             }
             FileChannel channel = PARKED.remove(lockId);
             if (channel == null) {
@@ -109,7 +116,8 @@ public final class DirectoryLock implements AutoCloseable {
                 channel.close();
                 return null;
             }
-            // Anew: in a container's image the file gets another identity when it is opened for writing first.
+            // Read the identity again. A file in a container image gets a new identity when it is first opened for
+            // writing.
             lockId = idOf(file);
             OWNERS.add(directoryId);
             OWNERS.add(lockId);
@@ -121,7 +129,7 @@ public final class DirectoryLock implements AutoCloseable {
         try {
             Files.createFile(file);
         } catch (FileAlreadyExistsException e) {
-            // As after every start but the first.
+            // Expected on every start except the first.
         }
     }
 
@@ -131,15 +139,18 @@ public final class DirectoryLock implements AutoCloseable {
         }
     }
 
-    /** What a file is known by under whatever name: on Windows, where files have no numbers, its full name. */
+    /**
+     * Returns an identity for a file that does not depend on the path by which the file is reached. Windows has no file
+     * keys, so the real path is used there.
+     */
     private static Object idOf(Path file) throws IOException {
         Object key = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
         return key == null ? file.toRealPath() : key;
     }
 
     /**
-     * {@code file} was just replaced by this owner with one of this {@code content}, as every owner does once, and only
-     * then.
+     * Records that this owner has just replaced {@code file} with the given content. Every owner replaces that file
+     * exactly once, so any later change of the content reveals another owner.
      */
     public void mark(Path file, String content) throws IOException {
         BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
@@ -147,14 +158,15 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Finds out whether somebody else has had the directory. Costs a look at a file's attributes, some microseconds.
+     * Checks that no other process has owned the directory since {@link #mark} was called. Reads the attributes of one
+     * file, which takes a few microseconds.
      *
-     * @throws DirectoryLostException if so, from then on always
-     * @throws IOException if that cannot be found out
+     * @throws DirectoryLostException if ownership was lost; all later calls throw this exception too
+     * @throws IOException if the check cannot be performed
      */
     public void check() throws IOException {
         long now = System.nanoTime();
-        checkBefore();
+        throwIfLost();
         Mark known = mark;
         if (known != null) {
             BasicFileAttributes present = attributes(known.file);
@@ -162,24 +174,25 @@ public final class DirectoryLock implements AutoCloseable {
                 if (!Files.readString(known.file).equals(known.content)) {
                     throw lose("another process has written to it");
                 }
-                mark(known.file, known.content); // the same again: it was copied or touched
+                mark(known.file, known.content); // The content is unchanged, so the file was only copied or touched.
             }
         }
         checkedNanos = now;
     }
 
     /**
-     * As {@link #check}, unless that was a moment ago: the next owner needs longer than that from its mark to the first
-     * file that it changes. What is acknowledged needs the other one.
+     * Like {@link #check}, but skips the check if the last check was very recent. Skipping is safe because a new owner
+     * needs longer than that interval between setting its mark and modifying its first file. Data must not be
+     * acknowledged without a full {@link #check}.
      */
-    void checkLately() throws IOException {
-        checkBefore();
-        if (System.nanoTime() - checkedNanos > LATELY_NANOS) {
+    void checkUnlessRecent() throws IOException {
+        throwIfLost();
+        if (System.nanoTime() - checkedNanos > RECHECK_NANOS) {
             check();
         }
     }
 
-    private void checkBefore() throws DirectoryLostException {
+    private void throwIfLost() throws DirectoryLostException {
         String before = lost;
         if (before != null) {
             throw new DirectoryLostException(before);
@@ -202,14 +215,18 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     private DirectoryLostException lose(String how) {
-        String why = "dataDirectory = " + directory + ": " + how + " while this node was using it, so that this node"
-                + " writes no more. Let one node at a time use a directory, and nobody change its files; then start the"
-                + " node again";
+        String why = "dataDirectory = " + directory + ": " + how
+                + " while this node was using the directory, so this node has stopped"
+                + " writing. Make sure that only one node uses the directory and that no"
+                + " other program changes its files, and then restart the node";
         lost = why;
         return new DirectoryLostException(why);
     }
 
-    /** Takes the system's lock again, in case that the process has closed the file; to be called every now and then. */
+    /**
+     * Reacquires the operating system lock, in case other code in this process has closed the lock file. Call this
+     * method periodically.
+     */
     public synchronized void renew() throws IOException {
         if (closed) {
             return;
@@ -217,7 +234,7 @@ public final class DirectoryLock implements AutoCloseable {
         checkLockFile();
         try (FileLock gate = channel.tryLock(GATE, 1, false)) {
             if (gate == null) {
-                return; // somebody is trying to get the directory: if he can, check() will tell
+                return; // Another process is trying to lock the directory. If it succeeds, check() will detect that.
             }
             owned.release();
             FileLock again = channel.tryLock(OWNED, 1, false);
@@ -228,12 +245,12 @@ public final class DirectoryLock implements AutoCloseable {
         }
     }
 
-    /** The same {@code files}, as long as the directory is this owner's: then nothing can be written any more. */
+    /** Returns a view of {@code files} that refuses all modifications once ownership of the directory is lost. */
     public NodeFiles guard(NodeFiles files) {
-        return new GuardedFiles(files, this::check, this::checkLately);
+        return new GuardedFiles(files, this::check, this::checkUnlessRecent);
     }
 
-    /** Lets others have the directory. Idempotent. */
+    /** Releases the directory. Idempotent. */
     @Override
     public void close() throws IOException {
         synchronized (OWNERS) {
@@ -245,7 +262,8 @@ public final class DirectoryLock implements AutoCloseable {
                 try {
                     channel.close();
                 } finally {
-                    // Not earlier: the next owner's lock would go with this one's file.
+                    // Deregister only after closing. Otherwise closing this channel could release the lock of the next
+                    // owner in this process.
                     OWNERS.remove(directoryId);
                     OWNERS.remove(lockId);
                 }

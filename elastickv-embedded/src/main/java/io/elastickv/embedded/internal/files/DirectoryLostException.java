@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.files;
 import java.io.IOException;
 
 /**
- * The directory belongs to somebody else now, or cannot be defended against others; the message says why and what to
- * do.
+ * Thrown if another process has taken over the data directory, or if the directory's lock has become ineffective. The
+ * message gives the cause and the remedy.
  */
 public final class DirectoryLostException extends IOException {
 

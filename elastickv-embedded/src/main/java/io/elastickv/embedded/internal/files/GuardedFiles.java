@@ -7,31 +7,31 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Files in a directory that may get lost to another process, see {@link DirectoryLock}. Nothing is changed without
- * having looked, and nothing counts as synced unless the directory was still the owner's afterwards.
+ * Wraps the file operations on a directory that another process could take over; see {@link DirectoryLock}. Ownership
+ * is checked before every modification. A sync succeeds only if the directory is still owned after the sync.
  */
 final class GuardedFiles implements NodeFiles {
 
-    /** Finds out whether the directory is still the owner's, and throws if not. */
-    interface Look {
+    /** Checks that the directory is still owned, and throws an exception if it is not. */
+    interface OwnershipCheck {
         void check() throws IOException;
     }
 
     private static final long PAUSE_NANOS = 10_000_000;
 
     private final NodeFiles files;
-    private final Look lock;
-    private final Look lately;
+    private final OwnershipCheck lock;
+    private final OwnershipCheck unlessRecent;
 
     /**
-     * Guards {@code files}.
+     * Wraps {@code files}.
      *
-     * @param lately does without looking if that was done a moment ago
+     * @param unlessRecent a cheaper check that does nothing if ownership was checked a moment ago
      */
-    GuardedFiles(NodeFiles files, Look lock, Look lately) {
+    GuardedFiles(NodeFiles files, OwnershipCheck lock, OwnershipCheck unlessRecent) {
         this.files = files;
         this.lock = lock;
-        this.lately = lately;
+        this.unlessRecent = unlessRecent;
     }
 
     @Override
@@ -47,7 +47,7 @@ final class GuardedFiles implements NodeFiles {
 
     @Override
     public NodeFile openForWriting(Path file) throws IOException {
-        lock.check(); // as it may create the file
+        lock.check(); // Opening may create the file.
         return new GuardedFile(files.openForWriting(file));
     }
 
@@ -79,7 +79,10 @@ final class GuardedFiles implements NodeFiles {
         lock.check();
     }
 
-    /** Waits if there is no memory to look: whoever asked for the sync could not tell that from one that has failed. */
+    /**
+     * Checks ownership after a sync. Retries after an {@link OutOfMemoryError}, which the caller could not distinguish
+     * from a failed sync.
+     */
     private void checkSynced() throws IOException {
         while (true) {
             try {
@@ -106,7 +109,7 @@ final class GuardedFiles implements NodeFiles {
 
         @Override
         public int write(ByteBuffer source, long position) throws IOException {
-            lately.check();
+            unlessRecent.check();
             return file.write(source, position);
         }
 

@@ -15,14 +15,14 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@link NodeFiles} on {@link FileChannel}. */
+/** Implements {@link NodeFiles} with {@link FileChannel}. */
 final class SystemFiles implements NodeFiles {
 
     private static final Logger LOG = LoggerFactory.getLogger(SystemFiles.class);
 
     static final SystemFiles INSTANCE = new SystemFiles(SystemFiles::sync);
 
-    /** Makes a directory durable, or says why that cannot be: the seam for tests on other systems than this one. */
+    /** Syncs a directory. Tests replace this interface to simulate the errors of other operating systems. */
     interface DirectorySync {
         void force(Path directory) throws IOException;
     }
@@ -53,8 +53,12 @@ final class SystemFiles implements NodeFiles {
             try {
                 forceDirectory(parent);
             } catch (AccessDeniedException e) {
-                // A directory that may be written to but not read cannot be synced, and is no reason not to start.
-                LOG.warn("{} cannot be read, so that a power cut may undo that {} was created", parent, directory);
+                // A directory that is writable but not readable cannot be synced. That should not prevent the node from
+                // starting.
+                LOG.warn(
+                        "cannot sync {} because it is not readable; a power failure may undo the creation of {}",
+                        parent,
+                        directory);
             }
         }
     }
@@ -99,14 +103,14 @@ final class SystemFiles implements NodeFiles {
         try {
             directories.force(directory);
         } catch (AccessDeniedException e) {
-            // Windows does not open directories as files, and keeps their entries in its journal. Where files have
-            // POSIX permissions, those of this one are wrong.
+            // Windows cannot open a directory as a file, and it journals directory entries anyway. On a POSIX file
+            // system, the exception means that the directory's permissions are wrong.
             if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
                 throw e;
             }
         } catch (IOException e) {
-            // EINVAL, of which Java tells only the text: some network file systems say so, as there is nothing to be
-            // done for a directory. PostgreSQL takes it likewise (fsync_fname_ext).
+            // Some network file systems return EINVAL because a directory needs no sync. Java exposes only the text of
+            // that error. PostgreSQL ignores the error too (fsync_fname_ext).
             if (!"Invalid argument".equals(e.getMessage())) {
                 throw e;
             }

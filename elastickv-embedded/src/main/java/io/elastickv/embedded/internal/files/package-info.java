@@ -1,6 +1,6 @@
 /**
- * The file operations that logs and checkpoints are made of, as a seam: tests inject faults, power cuts and virtual
- * time.
+ * The file operations that the log and the checkpoints use. The operations are behind an interface so that tests can
+ * inject faults, power failures and virtual time.
  */
 @NullMarked
 package io.elastickv.embedded.internal.files;

@@ -60,7 +60,8 @@ public final class KeyQueues {
                 () -> call.expire(
                         store.hasEnded()
                                 ? "the node is closed"
-                                : "the call timed out because the shard did not answer or a function on the same key is slow"));
+                                : "the call timed out because the shard did not answer or a function"
+                                        + " on the same key is slow"));
         Runnable ended = () -> {
             cancelTimer.run();
             bytes.addAndGet(-size);

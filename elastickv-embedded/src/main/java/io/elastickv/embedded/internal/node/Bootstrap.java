@@ -30,13 +30,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a node into service once its cluster is known: loads members and routes, then starts the replicas. Done once,
- * by one thread.
+ * Brings a node into service once its cluster is known, by loading the members and routes and then starting the
+ * replicas. Runs once, on a single thread.
  */
 final class Bootstrap {
 
     private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
-    private static final long REHEARSAL_NANOS = 5_000_000_000L;
+    private static final long WARM_UP_DELAY_NANOS = 5_000_000_000L;
 
     private final NodeConfig config;
     private final @Nullable NodeStorage storage;
@@ -50,8 +50,10 @@ final class Bootstrap {
     private final NodeThreads threads;
 
     /**
-     * @param storage null if the node is storage-less
-     * @param loopOf the loop that serves a group
+     * Creates the bootstrap of a node.
+     *
+     * @param storage the node's storage, or null if the node is storage-less
+     * @param loopOf returns the event loop that runs a group
      */
     Bootstrap(
             NodeContext context,
@@ -72,12 +74,13 @@ final class Bootstrap {
     }
 
     /**
-     * The cluster has formed, or this node comes back to it.
+     * Opens the node after the cluster has formed, or when the node rejoins its cluster.
      *
-     * @param recovered the replicas of a directory that has been part of the cluster before; null if the node is new in
-     *     it. If this fails, those that have not started are closed, the others are closed with the node
-     * @param opened called once they have started: the node takes part from then on
-     * @throws RuntimeException if the node cannot take part; the message says why
+     * @param recovered the replicas of a directory that was already part of the cluster, or null if the node is new to
+     *     the cluster. If this method fails, it closes the replicas that have not started. The started replicas are
+     *     closed with the node.
+     * @param opened called after the replicas have started, at which point the node participates in the cluster
+     * @throws RuntimeException if the node cannot participate; the message gives the reason
      */
     void open(ClusterLayout formed, @Nullable List<ShardHost> recovered, Runnable opened) {
         CatalogState known = startReplicas(formed, recovered);
@@ -96,31 +99,31 @@ final class Bootstrap {
                                 + storage.memory().describe());
     }
 
-    /** Returns the catalog as far as it is known before others are heard. */
+    /** Starts the replicas, and returns the catalog state that is known before any peer has been contacted. */
     private CatalogState startReplicas(ClusterLayout formed, @Nullable List<ShardHost> recovered) {
-        List<ShardHost> made = recovered == null ? List.of() : recovered;
+        List<ShardHost> created = recovered == null ? List.of() : recovered;
         try {
             membership.checkIdentity(formed);
             if (storage != null && recovered == null) {
-                made = storage.replicas().recover(formed, false);
+                created = storage.replicas().recover(formed, false);
                 storage.directory().saveLayout(formed);
             }
-            meet(formed);
+            registerMembers(formed);
             CatalogState known = placement.atTheStart(formed);
             if (recovered != null) {
                 IgnoredSettings.of(config, formed.shards(), known.settings().replicationFactor())
                         .forEach(ignored -> LOG.warn("node {}: {}", config.name(), ignored));
             }
-            openRoutes(formed, known, made);
+            openRoutes(formed, known, created);
             if (storage != null) {
-                start(storage.replicas(), made, known, recovered == null);
-                // Later, so that it is not in the way of a start; short-lived nodes do without it.
-                threads.after(REHEARSAL_NANOS, () -> SplitWarmUp.soon(config, threads.births()));
+                start(storage.replicas(), created, known, recovered == null);
+                // Delay the warm-up so that it does not slow down startup. Short-lived nodes skip it entirely.
+                threads.after(WARM_UP_DELAY_NANOS, () -> SplitWarmUp.soon(config, threads.births()));
             }
             return known;
         } catch (RuntimeException e) {
-            // The others are closed with the node.
-            made.stream()
+            // Close the replicas that have not started. The started replicas are closed with the node.
+            created.stream()
                     .filter(host -> hosts.get(host.group().groupId()) != host)
                     .toList()
                     .forEach(ShardHost::close);
@@ -128,7 +131,7 @@ final class Bootstrap {
         }
     }
 
-    private void meet(ClusterLayout formed) {
+    private void registerMembers(ClusterLayout formed) {
         membership.identities().formed(formed);
         channel.setClusterId(formed.clusterId());
         for (Member member : formed.members()) {
@@ -137,7 +140,7 @@ final class Bootstrap {
         peers.layout(formed);
     }
 
-    private void openRoutes(ClusterLayout formed, CatalogState known, List<ShardHost> made) {
+    private void openRoutes(ClusterLayout formed, CatalogState known, List<ShardHost> created) {
         ShardPlacement catalog = Catalog.placement(formed);
         router.addShard(
                 new Claim(catalog.id(), catalog.epoch(), catalog.slots(), catalog.replicas()),
@@ -145,8 +148,8 @@ final class Bootstrap {
         router.onChange(table -> membership.members().tellRoutes());
         membership.members().open(formed, router::route);
         List<Claim> claims = new ArrayList<>(CatalogFollower.claims(known, membership.members()));
-        // Splits that the log has and the catalog's copy has not.
-        made.forEach(host -> claims.addAll(ownClaims(host)));
+        // The logs may contain splits that the saved copy of the catalog lacks.
+        created.forEach(host -> claims.addAll(ownClaims(host)));
         router.open(claims, loopOf);
         membership.members().tellRoutes();
     }
@@ -160,8 +163,8 @@ final class Bootstrap {
         return owner.slots().isEmpty() ? List.of() : List.of(owner.claim());
     }
 
-    private void start(LocalReplicas replicas, List<ShardHost> made, CatalogState known, boolean first) {
-        for (ShardHost host : made) {
+    private void start(LocalReplicas replicas, List<ShardHost> created, CatalogState known, boolean first) {
+        for (ShardHost host : created) {
             placement.applyTo(host, known);
             boolean preferred = config.name().equals(host.preferredLeader());
             replicas.start(host, group -> {

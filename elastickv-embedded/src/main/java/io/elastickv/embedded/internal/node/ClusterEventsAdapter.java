@@ -5,7 +5,10 @@ import io.elastickv.api.ClusterEvents;
 import io.elastickv.api.ClusterListener;
 import io.elastickv.api.NodeInfo;
 
-/** Tells a listener of the deprecated kind. Adapters of one listener are equal, so that it can be removed. */
+/**
+ * Forwards events to a listener of the deprecated type {@link ClusterEvents}. Two adapters for the same listener are
+ * equal, which allows the listener to be removed.
+ */
 @SuppressWarnings("deprecation")
 record ClusterEventsAdapter(ClusterEvents listener) implements ClusterListener {
 

@@ -10,10 +10,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that a node is in, and whoever waits for it to be ready. Thread-safe.
+ * Tracks the state of a node and lets callers wait until the node is ready. Thread-safe.
  *
- * <p>States: STARTING (network up, waiting for the cluster to form) to OPEN; either to FAILED (a disk error, or refused
- * by the cluster: answers everything with the reason) and to CLOSED.
+ * <p>A node begins in STARTING, in which its network is up and it waits for the cluster to form. It then moves to OPEN.
+ * From either state, the node moves to FAILED after a disk error or if the cluster rejects it. A failed node answers
+ * every request with the reason for the failure. Any state can move to CLOSED.
  */
 final class Lifecycle {
 
@@ -45,18 +46,18 @@ final class Lifecycle {
         return state.get() == State.CLOSED;
     }
 
-    /** Why the node has stopped serving; null if it has not. */
+    /** Returns the reason why the node has stopped serving, or null if it has not failed. */
     @Nullable
     String failure() {
         return failure;
     }
 
-    /** From STARTING to OPEN; from any other state nowhere. */
+    /** Moves from STARTING to OPEN. Has no effect in any other state. */
     void open() {
         state.compareAndSet(State.STARTING, State.OPEN);
     }
 
-    /** From STARTING or OPEN to FAILED; returns whether it was one of them. */
+    /** Moves from STARTING or OPEN to FAILED, and returns whether the state changed. */
     boolean fail(String reason) {
         State before = state.get();
         if (before == State.CLOSED || before == State.FAILED || !state.compareAndSet(before, State.FAILED)) {
@@ -66,24 +67,27 @@ final class Lifecycle {
         return true;
     }
 
-    /** To CLOSED; returns the state before. */
+    /** Moves to CLOSED and returns the previous state. */
     State close() {
         return state.getAndSet(State.CLOSED);
     }
 
-    /** Lets those who wait see the state: all that belongs to the first change of it has been done. */
+    /**
+     * Wakes the threads in {@link #awaitReady}. Call this method after all work for the transition out of STARTING is
+     * done.
+     */
     void settle() {
         settled.countDown();
     }
 
     /**
-     * Waits until the node is open and nothing is in the way of its callers.
+     * Waits until the node is open and can serve requests.
      *
-     * @param unsettled what is in the way as long as the node is starting
-     * @param hindrance what is in the way of an open node; null if nothing is
-     * @throws UnavailableException if the node fails, is closed, or is not ready in time; the message says why
+     * @param startupProblem describes why the node is still starting
+     * @param obstacle describes why an open node cannot serve requests yet, or returns null if it can
+     * @throws UnavailableException if the node fails, is closed, or is not ready in time; the message gives the reason
      */
-    void awaitReady(Duration timeout, Supplier<String> unsettled, Supplier<@Nullable String> hindrance) {
+    void awaitReady(Duration timeout, Supplier<String> startupProblem, Supplier<@Nullable String> obstacle) {
         long nanos = Timeouts.nanos(timeout);
         long deadlineNanos = System.nanoTime() + nanos;
         String problem = null;
@@ -97,7 +101,7 @@ final class Lifecycle {
                     if (failed != null) {
                         throw new UnavailableException("node " + node + " has stopped serving: " + failed);
                     }
-                    problem = hindrance.get();
+                    problem = obstacle.get();
                     if (problem == null) {
                         return;
                     }
@@ -112,6 +116,6 @@ final class Lifecycle {
             problem = "the waiting thread was interrupted";
         }
         throw new UnavailableException("node " + node + " is not ready after " + timeout + ": "
-                + (problem == null ? unsettled.get() : problem));
+                + (problem == null ? startupProblem.get() : problem));
     }
 }

@@ -23,7 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/** Changes the cluster through this node. Thread-safe. */
+/** Implements {@link ClusterAdmin} by sending the requested changes from this node. Thread-safe. */
 final class LocalClusterAdmin implements ClusterAdmin {
 
     private final NodeConfig config;
@@ -49,10 +49,11 @@ final class LocalClusterAdmin implements ClusterAdmin {
         if (!route.replicas().contains(target)) {
             throw new InvalidRequestException(
                     InvalidRequestException.Reason.INVALID_ARGUMENT,
-                    "shard " + shardId + " has no replica on node " + target + ", but on " + route.replicas());
+                    "shard " + shardId + " has no replica on node " + target + "; its replicas are on "
+                            + route.replicas());
         }
         if (config.placement().driving().on()) {
-            // So that it stays there: the node becomes the preferred leader.
+            // Make the target the preferred leader, so that the placement driver does not move the leadership back.
             placement.transfer(shardId, target, timeout);
             return;
         }
@@ -69,8 +70,8 @@ final class LocalClusterAdmin implements ClusterAdmin {
                 break;
             }
         }
-        throw new UnavailableException("shard " + shardId + ": its leadership did not go to " + target + " within "
-                + timeout + "; it is led by " + route.leader());
+        throw new UnavailableException("shard " + shardId + ": the leadership did not move to " + target + " within "
+                + timeout + "; the current leader is " + route.leader());
     }
 
     @Override
@@ -150,10 +151,11 @@ final class LocalClusterAdmin implements ClusterAdmin {
             if (leader != null) {
                 Answer answer = control.change(leader, change, deadlineNanos);
                 if (answer == null) {
-                    if (!begun || System.nanoTime() - deadlineNanos < 0) { // what it said before tells more
-                        problem = "node " + leader + " did not answer as its leader";
+                    // At the deadline, an earlier answer is more informative.
+                    if (!begun || System.nanoTime() - deadlineNanos < 0) {
+                        problem = "node " + leader + " did not answer as the shard's leader";
                     }
-                    begun = true; // perhaps
+                    begun = true; // The leader may have started the change.
                 } else {
                     switch (answer.state()) {
                         case DONE -> {
@@ -167,7 +169,7 @@ final class LocalClusterAdmin implements ClusterAdmin {
                             begun = true;
                             problem = answer.text();
                         }
-                        case NO_LEADER -> problem = "node " + leader + " does not lead it any more";
+                        case NO_LEADER -> problem = "node " + leader + " has lost the shard's leadership";
                     }
                 }
             }
@@ -176,9 +178,9 @@ final class LocalClusterAdmin implements ClusterAdmin {
             }
         }
         String trouble = route.trouble();
-        throw new UnavailableException(
-                "shard " + shardId + ": " + (add ? "no replica on node " : "a replica still on node ") + target
-                        + " after " + timeout + ": " + problem + (trouble == null ? "" : "; " + trouble));
+        throw new UnavailableException("shard " + shardId + ": "
+                + (add ? "there is still no replica on node " : "there is still a replica on node ") + target
+                + " after " + timeout + ": " + problem + (trouble == null ? "" : "; " + trouble));
     }
 
     RouteTable openTable() {

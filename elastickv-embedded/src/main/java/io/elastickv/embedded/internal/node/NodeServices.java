@@ -26,7 +26,10 @@ import io.elastickv.embedded.internal.watch.KeyWatch;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/** What applications use beside the plain store: maps, watches, coordination and functions. */
+/**
+ * Creates the services that applications use in addition to the key-value store: maps, watches, coordination and
+ * functions.
+ */
 final class NodeServices {
     private static final long SETTLE_MILLIS = 1_000;
 
@@ -71,7 +74,7 @@ final class NodeServices {
         return new KeyWatch<>(polls, store, key, exact, Decoder.RAW);
     }
 
-    /** Begins with what is done every now and then. */
+    /** Starts the periodic task that finishes or resolves overdue transactions. */
     void begin() {
         context.threads().every(SETTLE_MILLIS, () -> context.hosts().values().forEach(this::settle));
     }

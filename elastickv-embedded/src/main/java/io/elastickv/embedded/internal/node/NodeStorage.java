@@ -38,12 +38,15 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 
-/** The parts that only a node with storage has: directory, log, replicas and checkpoints. Thread-safe. */
+/**
+ * The components that only a node with storage has: the data directory, the log, the replicas and the checkpoints.
+ * Thread-safe.
+ */
 public final class NodeStorage implements AutoCloseable {
 
     private static final long MEMORY_MILLIS = 100;
     private static final long REPAIR_MILLIS = 200;
-    private static final long DEFENCE_MILLIS = 500;
+    private static final long LOCK_RENEWAL_MILLIS = 500;
 
     private final String self;
     private final NodeDirectory directory;
@@ -58,10 +61,10 @@ public final class NodeStorage implements AutoCloseable {
     private final RaftDiagnostics diagnostics;
 
     /**
-     * No replica is open yet.
+     * Creates the components without opening any replica.
      *
-     * @param loopOf the loop that serves a group
-     * @param leaders told what the groups of the replicas say
+     * @param loopOf returns the event loop that runs a group
+     * @param leaders receives the state changes of the replicas' groups
      */
     NodeStorage(
             NodeContext context,
@@ -155,10 +158,11 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /**
-     * Makes the replicas of a directory that has been part of the cluster before, while {@code meanwhile} is done,
-     * which takes as long. They do not take part yet, and are closed again if {@code meanwhile} fails.
+     * Recovers the replicas of a directory that was already part of the cluster. The recovery runs on another thread
+     * while this thread runs {@code meanwhile}, which takes about as long. The returned replicas are not started yet.
+     * If {@code meanwhile} fails, the replicas are closed.
      *
-     * @throws IllegalStateException if a replica cannot be made of what there is
+     * @throws IllegalStateException if a replica cannot be recovered from the stored data
      */
     List<ShardHost> recover(ClusterLayout known, Runnable meanwhile) {
         CompletableFuture<List<ShardHost>> recovering = CompletableFuture.supplyAsync(
@@ -167,7 +171,8 @@ public final class NodeStorage implements AutoCloseable {
         try {
             meanwhile.run();
         } catch (RuntimeException | Error e) {
-            // Waits, as the recovery reads the directory, which whoever tries again must have for himself.
+            // Wait for the recovery to stop reading the directory, because the next start attempt needs exclusive
+            // access.
             recovering.exceptionally(failure -> List.of()).join().forEach(ShardHost::close);
             throw e;
         }
@@ -182,26 +187,26 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /**
-     * Begins with what is done every now and then, on the node's control thread.
+     * Starts the periodic tasks, which run on the node's control thread.
      *
-     * @param spared the groups of which others need the checkpoints as they are
-     * @param lost told why, if the directory is this node's no more
-     * @param full told when the memory becomes full, and when it has room again
+     * @param excluded selects the groups that must not start a checkpoint, because an export needs their state
+     * @param lost receives the reason if this node loses ownership of its data directory
+     * @param full receives true when memory becomes full, and false when memory is available again
      */
-    void begin(IntPredicate spared, Consumer<String> lost, Consumer<Boolean> full) {
+    void begin(IntPredicate excluded, Consumer<String> lost, Consumer<Boolean> full) {
         threads.everyUnlessIdle(MEMORY_MILLIS, () -> {
             if (memory.poll()) {
                 full.accept(memory.isFull());
             }
         });
-        checkpoints.spare(spared);
+        checkpoints.spare(excluded);
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, checkpoints::poll);
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, replicas::lookAfterSplits);
         threads.everyUnlessIdle(
                 NodeCheckpoints.POLL_MILLIS,
                 new SplitCleanup(self, this::states, threads.readers(), System::nanoTime)::poll);
         threads.everyUnlessIdle(REPAIR_MILLIS, replicas::reviveFailed);
-        threads.every(DEFENCE_MILLIS, () -> {
+        threads.every(LOCK_RENEWAL_MILLIS, () -> {
             String why = directory.defend();
             if (why != null) {
                 lost.accept(why);
@@ -213,7 +218,7 @@ public final class NodeStorage implements AutoCloseable {
         return hosts.values().stream().map(ShardHost::stateMachine).toList();
     }
 
-    /** What the log, the checkpoints and the state transfers did. */
+    /** Returns the counters of the log, the checkpoints and the snapshot transfers. */
     NodeMetrics metrics() {
         CheckpointMetrics.Counts counts = checkpoints.figures().counts();
         NodeLogStats stats = log.stats();
@@ -232,7 +237,10 @@ public final class NodeStorage implements AutoCloseable {
                 counts.servedBytes());
     }
 
-    /** Frees all that the replicas hold, and the directory; after the end of the loops and of the network. */
+    /**
+     * Frees the replicas and releases the directory. Call this method after the event loops and the network have
+     * stopped.
+     */
     @Override
     public void close() {
         diagnostics.close();

@@ -1,6 +1,6 @@
 /**
- * Wires the parts of a node, starts and closes them in order, and gives them the faces of the API. Start at
- * {@code EmbeddedNode}.
+ * Assembles the components of a node, starts and closes them in order, and exposes them through the public API. Start
+ * reading at {@code EmbeddedNode}.
  */
 @NullMarked
 package io.elastickv.embedded.internal.node;

@@ -245,8 +245,8 @@ final class ScanCalls {
                         completion.failure(
                                 begun && !(failure instanceof OutcomeUnknownException)
                                         ? new OutcomeUnknownException(
-                                                "only some of the slots were cleared; repeat the operation to clear the rest. Cause: "
-                                                        + failure.getMessage(),
+                                                "only some of the slots were cleared; repeat the operation to"
+                                                        + " clear the rest. Cause: " + failure.getMessage(),
                                                 failure)
                                         : failure);
                     }

@@ -228,7 +228,7 @@ class StoreTest {
             many.put(KEY, A, options);
         }
         Batch batch = many.build();
-        assertInvalid(Reason.INVALID_ARGUMENT, "bytes as a command", () -> store.execute(batch));
+        assertInvalid(Reason.INVALID_ARGUMENT, "encoded size of the keys and values", () -> store.execute(batch));
         store.put(KEY, A);
     }
 
@@ -239,14 +239,14 @@ class StoreTest {
         List<Bytes> apart = List.of(Bytes.utf8("x"), Bytes.utf8("y"), Bytes.utf8("z"), Bytes.utf8("{t}1"));
         together.forEach(key -> store.put(key, largest));
         apart.forEach(key -> store.put(key, largest));
-        assertInvalid(Reason.INVALID_ARGUMENT, "ask for less at a time", () -> store.getAll(together));
+        assertInvalid(Reason.INVALID_ARGUMENT, "request fewer keys or values at a time", () -> store.getAll(together));
         assertThat(store.getAll(apart).values()).hasSize(4);
         Batch reads = Batch.builder()
                 .put(Bytes.utf8("{t}3"), A)
                 .get(together.get(0))
                 .get(together.get(1))
                 .build();
-        assertInvalid(Reason.INVALID_ARGUMENT, "ask for less at a time", () -> store.execute(reads));
+        assertInvalid(Reason.INVALID_ARGUMENT, "request fewer keys or values at a time", () -> store.execute(reads));
         assertThat(store.get(Bytes.utf8("{t}3"))).isEmpty();
         assertThat(store.execute(Batch.builder()
                                 .put(together.get(1), A)
@@ -348,7 +348,7 @@ class StoreTest {
                 () -> store.execute(Batch.builder().put(A, A).put(B, B).build()));
         assertInvalid(
                 Reason.INVALID_ARGUMENT,
-                "neither requirements nor steps",
+                "the batch is empty",
                 () -> store.execute(Batch.builder().build()));
     }
 
@@ -381,7 +381,10 @@ class StoreTest {
     void scansHaveTheirLimits() {
         assertInvalid(Reason.INVALID_ARGUMENT, "scan limit = 0", () -> store.scan(ScanCursor.START, 0));
         assertInvalid(Reason.INVALID_ARGUMENT, "scan limit = 10001", () -> store.scan(ScanCursor.START, 10_001));
-        assertInvalid(Reason.INVALID_ARGUMENT, "not a cursor", () -> store.scan(new ScanCursor(Long.MAX_VALUE), 10));
+        assertInvalid(
+                Reason.INVALID_ARGUMENT,
+                "must be a cursor that a scan returned",
+                () -> store.scan(new ScanCursor(Long.MAX_VALUE), 10));
         assertInvalid(
                 Reason.INVALID_ARGUMENT,
                 "slot = 16384",

@@ -12,12 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's copy of the catalog on its disk, so that after a restart it knows the routes before it hears of anybody.
- * Only a copy: if it is missing or damaged the node starts from the cluster's formation, and hears of the rest.
+ * Stores a node's copy of the catalog on disk, so that a restarted node knows the routes before it has contacted any
+ * peer. The file is only a cache. If it is missing or damaged, the node starts from the cluster's initial layout and
+ * receives the later changes from its peers.
  *
- * <p>File {@code catalog}, format 1: a first line {@code elastickv-catalog 1}, lines {@code cluster=} with the identity
- * of the cluster and {@code state=} with a {@link CatalogDelta} from nothing in Base64, and the checksum of
- * {@link CheckedText}.
+ * <p>The file {@code catalog} has format 1. It consists of the line {@code elastickv-catalog 1}, a {@code cluster=}
+ * line with the cluster ID, a {@code state=} line with the Base64 encoding of a {@link CatalogDelta} from the empty
+ * state, and the checksum of {@link CheckedText}.
  */
 public final class CatalogFile {
 
@@ -36,7 +37,7 @@ public final class CatalogFile {
         this.clusterId = clusterId;
     }
 
-    /** What was saved last; null if nothing was, or it cannot be read. */
+    /** Returns the last saved state, or null if the file is missing or cannot be read. */
     public @Nullable CatalogState load() {
         Path file = directory.resolve(FILE);
         try {
@@ -45,7 +46,8 @@ public final class CatalogFile {
             }
             String cluster = "";
             String state = "";
-            for (String line : CheckedText.read(file, KIND, VERSION, "it is only a copy")) {
+            for (String line :
+                    CheckedText.read(file, KIND, VERSION, "no action is needed because the file is only a cache")) {
                 if (line.startsWith("cluster=")) {
                     cluster = line.substring("cluster=".length());
                 } else if (line.startsWith("state=")) {
@@ -53,25 +55,31 @@ public final class CatalogFile {
                 }
             }
             if (!cluster.equals(clusterId)) {
-                throw new IllegalStateException("it is of cluster " + cluster + ", not of " + clusterId);
+                throw new IllegalStateException(
+                        "the file belongs to cluster " + cluster + ", not to cluster " + clusterId);
             }
             return CatalogState.EMPTY.apply(
                     CatalogDelta.decode(Base64.getDecoder().decode(state)));
         } catch (IOException | IllegalStateException | IllegalArgumentException e) {
-            LOG.warn("file {} is ignored, the other nodes know what it should say: {}", file, e.getMessage());
+            LOG.warn(
+                    "ignoring file {}; the node will get the catalog from the other nodes instead: {}",
+                    file,
+                    e.getMessage());
             return null;
         }
     }
 
-    /** Saves it, if that is possible: without it the next start hears what it would have said from others. */
+    /**
+     * Saves the state. A failure is only logged, because the node can get the state from its peers at the next start.
+     */
     public void save(CatalogState state) {
         byte[] bytes = state.since(CatalogState.EMPTY).encode();
         String text = KIND + " " + VERSION + "\ncluster=" + clusterId + "\nstate="
                 + Base64.getEncoder().encodeToString(bytes) + "\n";
         Path temporary = directory.resolve(FILE + ".tmp");
         try {
-            // Not synced: a power cut may cost the copy, and syncing it would hold up the log, which is on the same
-            // disk.
+            // The file is not synced. Losing the copy in a power failure is harmless, and a sync would delay the log,
+            // which is on the same disk.
             Files.writeString(temporary, CheckedText.seal(text));
             files.move(temporary, directory.resolve(FILE));
         } catch (IOException e) {

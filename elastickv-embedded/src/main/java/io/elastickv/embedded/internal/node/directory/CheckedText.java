@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Small text files of a node's directory: a first line {@code kind version}, lines {@code field=value}, and a last line
- * {@code crc32c=} with eight hexadecimal digits over all before it. They are replaced atomically and durably.
+ * Reads and writes the small text files in a node's data directory. A file starts with the line {@code kind version}
+ * and continues with {@code field=value} lines. The last line is {@code crc32c=} followed by eight hexadecimal digits,
+ * the checksum of all preceding text. Files are replaced atomically and durably.
  */
 public final class CheckedText {
 
@@ -22,44 +23,48 @@ public final class CheckedText {
 
     private CheckedText() {}
 
-    /** {@code body}, whose last line is ended, with its checksum. */
+    /** Returns {@code body} with its checksum line appended. The body must end with a line break. */
     static String seal(String body) {
         return body + CHECKSUM + crc(body) + "\n";
     }
 
     /**
-     * Reads a file of this {@code kind} and {@code version}.
+     * Reads a file of the given kind and format version.
      *
-     * @return the lines between the first and the last
-     * @throws IllegalStateException if it is damaged or of another version; the message ends with {@code remedy}
+     * @return the lines between the header line and the checksum line
+     * @throws IllegalStateException if the file has another version, or if it is damaged, in which case the message
+     *     ends with {@code remedy}
      */
     public static List<String> read(Path file, String kind, int version, String remedy) throws IOException {
         return read(file, kind, version, version, remedy);
     }
 
-    /** As {@link #read(Path, String, int, String)}; versions from {@code oldest} on are read too. */
+    /**
+     * Like {@link #read(Path, String, int, String)}, but accepts all versions from {@code oldest} to {@code version}.
+     */
     public static List<String> read(Path file, String kind, int oldest, int version, String remedy) throws IOException {
         return read(NodeFiles.system(), file, kind, oldest, version, remedy);
     }
 
-    /** As {@link #read(Path, String, int, int, String)}, of other files than the system's. */
+    /** Like {@link #read(Path, String, int, int, String)}, but reads through the given {@link NodeFiles}. */
     public static List<String> read(NodeFiles files, Path file, String kind, int oldest, int version, String remedy)
             throws IOException {
-        // Not as UTF-8: damage is to be reported as such below, not as a file that cannot be read.
+        // Unlike UTF-8, ISO-8859-1 accepts any bytes, so corruption is reported below as damage rather than as a read
+        // error.
         String text = new String(readAll(files, file), ISO_8859_1);
         String header = kind + " " + version;
         String first = text.lines().findFirst().orElse("");
         int end = text.lastIndexOf(CHECKSUM);
-        boolean sound = end > 0 && text.substring(end).equals(CHECKSUM + crc(text.substring(0, end)) + "\n");
+        boolean intact = end > 0 && text.substring(end).equals(CHECKSUM + crc(text.substring(0, end)) + "\n");
         for (int known = oldest; known <= version; known++) {
-            if (sound && first.equals(kind + " " + known)) {
+            if (intact && first.equals(kind + " " + known)) {
                 return text.substring(0, end).lines().skip(1).toList();
             }
         }
-        if (sound && first.startsWith(kind + " ")) {
-            // Of which version a file with a good checksum is can be believed.
+        if (intact && first.startsWith(kind + " ")) {
+            // The checksum is correct, so the version in the header can be trusted.
             throw new IllegalStateException(
-                    "file " + file + ": is of format '" + first + "', this version of the library" + " reads '" + header
+                    "file " + file + ": has format '" + first + "', but this version of the library reads '" + header
                             + "'; use the version of the library that wrote it, or a newer one");
         }
         throw new IllegalStateException("file " + file + ": starts with '"
@@ -72,7 +77,7 @@ public final class CheckedText {
         try (NodeFiles.NodeFile in = files.openForReading(file)) {
             ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(in.size()));
             while (bytes.hasRemaining() && in.read(bytes, bytes.position()) >= 0) {
-                // the rest
+                // Keep reading until the buffer is full or the file ends.
             }
             return Arrays.copyOf(bytes.array(), bytes.position());
         }
@@ -84,7 +89,9 @@ public final class CheckedText {
         return HexFormat.of().toHexDigits((int) crc.getValue());
     }
 
-    /** Whether an interrupted replacement has left a file that cannot be written over. */
+    /**
+     * Returns whether an interrupted replacement has left a temporary file that is too long to be fully overwritten.
+     */
     private static boolean isLonger(NodeFiles files, Path temporary, int bytes) throws IOException {
         if (!files.exists(temporary)) {
             return false;
@@ -95,13 +102,14 @@ public final class CheckedText {
     }
 
     /**
-     * Puts {@code text} in the place of what file {@code name} held: after a crash it is the old text or the new one.
+     * Replaces the contents of the file {@code name} with {@code text}. After a crash, the file has either the old or
+     * the new text.
      */
     public static void replace(Path directory, String name, String text) throws IOException {
         replace(NodeFiles.system(), directory, name, text);
     }
 
-    /** As {@link #replace(Path, String, String)}, among other files than the system's. */
+    /** Like {@link #replace(Path, String, String)}, but writes through the given {@link NodeFiles}. */
     public static void replace(NodeFiles files, Path directory, String name, String text) throws IOException {
         Path temporary = directory.resolve(name + ".tmp");
         ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(UTF_8));

@@ -9,20 +9,30 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which replicas a data directory holds, each under the key that makes it a member of its group, and up to which keys
- * those that it once held were removed: what may never act again, since what it had promised is gone. Immutable.
+ * Records which replicas a data directory holds, and the key under which each replica is a member of its group. Also
+ * records the keys of removed replicas. A removed replica must never participate again, because its votes and
+ * acknowledged entries are lost. Immutable.
  *
- * <p>File {@code replicas}, format 2: a first line {@code elastickv-replicas 2}, lines {@code cluster=} and
- * {@code node=} with the identities it was written for, {@code replica=shard key}, {@code birth=shard} and the text of
- * its {@link ShardBirth} for one that was split off, {@code removed=shard version}, and the checksum of
- * {@link CheckedText}. A replica without a birth is of a shard that the cluster was formed with; in format 1, which is
- * read too, all are.
+ * <p>In format 2, the file {@code replicas} has these lines:
  *
- * @param clusterId the cluster, 32 hexadecimal digits
- * @param nodeId the directory
- * @param held the keys by shard
- * @param births how those began that were split off, by shard
- * @param removed by shard, the version up to which keys may not come (again)
+ * <ul>
+ *   <li>{@code elastickv-replicas 2}
+ *   <li>{@code cluster=} and {@code node=}, with the IDs of the cluster and the directory that the file was written for
+ *   <li>{@code replica=shard key} for each replica
+ *   <li>{@code birth=shard}, followed by the text of a {@link ShardBirth}, for each replica of a shard that was split
+ *       off
+ *   <li>{@code removed=shard version} for each shard whose replica was removed
+ *   <li>the checksum of {@link CheckedText}
+ * </ul>
+ *
+ * <p>A replica without a {@code birth} line belongs to one of the cluster's initial shards. Format 1, which can also be
+ * read, has no {@code birth} lines.
+ *
+ * @param clusterId the cluster ID, as 32 hexadecimal digits
+ * @param nodeId the ID of the data directory
+ * @param held the key of each replica, by shard
+ * @param births the split origin of each shard that was split off, by shard
+ * @param removed the highest key version that must not be used again, by shard
  */
 public record HeldReplicas(
         String clusterId,
@@ -39,8 +49,8 @@ public record HeldReplicas(
     public static final int OLDEST_VERSION = 1;
 
     /**
-     * The same lines as {@link #VERSION}, in a directory whose log may have commands that the first release does not
-     * know.
+     * The format of a directory whose log may contain commands that the first release does not support. The lines are
+     * the same as in format {@link #VERSION}.
      */
     public static final int NEWEST_VERSION = 3;
 
@@ -51,8 +61,9 @@ public record HeldReplicas(
     }
 
     /**
-     * What node {@code name} holds when it becomes part of a cluster: the replicas that the layout puts there, if its
-     * directory is the one that the cluster was formed with; nothing, if it followed a lost one.
+     * Returns the replicas that node {@code name} holds when it enters a cluster. If the cluster was formed with this
+     * directory, these are the replicas that the layout assigns to the node. Any other directory, such as the
+     * replacement of a lost directory, starts without replicas.
      */
     public static HeldReplicas atTheStart(ClusterLayout layout, String name, String nodeId) {
         SortedMap<Integer, ReplicaKey> held = new TreeMap<>();
@@ -69,23 +80,23 @@ public record HeldReplicas(
         return new HeldReplicas(layout.clusterIdText(), nodeId, held, new TreeMap<>(), new TreeMap<>());
     }
 
-    /** The key of the replica of {@code shard}; null if there is none. */
+    /** Returns the key of the replica of {@code shard}, or null if the directory holds no such replica. */
     public @Nullable ReplicaKey key(int shard) {
         return held.get(shard);
     }
 
-    /** Whether a replica of {@code shard} under {@code key} was removed, or one under a later key. */
+    /** Returns whether a replica of {@code shard} with this key or a later key was removed. */
     public boolean wasRemoved(int shard, ReplicaKey key) {
         Long version = removed.get(shard);
         return version != null && key.version() <= version;
     }
 
-    /** With a replica of a shard that the cluster was formed with. */
+    /** Returns a copy with an added replica of one of the cluster's initial shards. */
     HeldReplicas with(int shard, ReplicaKey key) {
         return with(shard, key, births);
     }
 
-    /** With a replica of a shard that began like this. */
+    /** Returns a copy with an added replica of the shard that {@code birth} describes. */
     public HeldReplicas with(ShardBirth birth, ReplicaKey key) {
         if (!birth.isSplitOff()) {
             return with(birth.shard(), key);
@@ -97,21 +108,22 @@ public record HeldReplicas(
 
     private HeldReplicas with(int shard, ReplicaKey key, SortedMap<Integer, ShardBirth> withBirths) {
         if (held.containsKey(shard) || wasRemoved(shard, key)) {
-            throw new IllegalArgumentException("shard " + shard + ": no replica " + key.text() + " beside " + this);
+            throw new IllegalArgumentException("shard " + shard + ": cannot add replica " + key.text()
+                    + " because the shard already has a replica here or the key was removed: " + this);
         }
         SortedMap<Integer, ReplicaKey> more = new TreeMap<>(held);
         more.put(shard, key);
         return new HeldReplicas(clusterId, nodeId, more, withBirths, removed);
     }
 
-    /** With another key of its replica of {@code shard}. */
+    /** Returns a copy in which the replica of {@code shard} has the given key. */
     public HeldReplicas renamed(int shard, ReplicaKey key) {
         SortedMap<Integer, ReplicaKey> changed = new TreeMap<>(held);
         changed.put(shard, key);
         return new HeldReplicas(clusterId, nodeId, changed, births, removed);
     }
 
-    /** Without its replica of {@code shard}; no key up to {@code version} may come again. */
+    /** Returns a copy without the replica of {@code shard}. Keys up to {@code version} can never be used again. */
     public HeldReplicas without(int shard, long version) {
         SortedMap<Integer, ReplicaKey> fewer = new TreeMap<>(held);
         ReplicaKey key = fewer.remove(shard);
@@ -122,7 +134,7 @@ public record HeldReplicas(
         return new HeldReplicas(clusterId, nodeId, fewer, fewerBirths, more);
     }
 
-    /** Without a replica that was never asked for anything: its key may come again. */
+    /** Returns a copy without a replica that never participated in its group. That replica's key may be used again. */
     public HeldReplicas withoutUnused(int shard) {
         SortedMap<Integer, ReplicaKey> fewer = new TreeMap<>(held);
         fewer.remove(shard);
@@ -131,7 +143,7 @@ public record HeldReplicas(
         return new HeldReplicas(clusterId, nodeId, fewer, fewerBirths, removed);
     }
 
-    /** The text of the file. */
+    /** Returns the text of the file. */
     public String toText() {
         return toText(VERSION);
     }
@@ -159,9 +171,9 @@ public record HeldReplicas(
     }
 
     /**
-     * Reads the lines of the file between the first and the last.
+     * Parses the lines between the file's header line and its checksum line.
      *
-     * @throws IllegalArgumentException if one of them makes no sense
+     * @throws IllegalArgumentException if a line is malformed
      */
     public static HeldReplicas ofLines(List<String> lines) {
         String clusterId = "";

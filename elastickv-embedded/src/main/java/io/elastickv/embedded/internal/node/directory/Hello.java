@@ -9,21 +9,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node tells of itself before and at the formation of the cluster, as question and as answer.
+ * The message in which a node describes itself before and during cluster formation. It serves as both request and
+ * response. Each text is encoded as a u16 length followed by modified UTF-8.
  *
  * <pre>
  * version u8 = 1 | name | nodeId | storageless u8 | address | shards i32 | replication i32
- *   | seeds u16, each an address | layout, empty if the cluster has not formed      (texts: u16 length, modified UTF-8)
+ *   | seed count u16, each an address | layout, empty if the cluster has not formed
  * </pre>
  *
  * @param name the node's name
- * @param nodeId the identity of its data directory, empty if it is storage-less
- * @param storageless whether it keeps no data, or is not to be counted on yet: nobody forms a cluster with it
- * @param address where it is reached
- * @param shards how many shards it would form the cluster with
- * @param replicationFactor how many replicas of each
- * @param seeds its seeds, ordered
- * @param layout the cluster's layout, if it has formed
+ * @param nodeId the ID of the node's data directory, or empty if the node is storage-less
+ * @param storageless whether the node must be left out of cluster formation, because it stores no data or cannot be
+ *     relied on yet
+ * @param address the address at which the node can be reached
+ * @param shards the number of shards with which the node would form the cluster
+ * @param replicationFactor the number of replicas per shard with which the node would form the cluster
+ * @param seeds the node's seeds, sorted
+ * @param layout the cluster's layout, or null if the cluster has not formed
  */
 public record Hello(
         String name,
@@ -38,7 +40,7 @@ public record Hello(
     private static final int VERSION = 1;
     private static final int MAX_SEEDS = 1024;
 
-    /** The same node, but not one to form a cluster with. */
+    /** Returns a copy that is marked as storage-less, so that other nodes do not form a cluster with this node. */
     public Hello asGuest() {
         return new Hello(name, nodeId, true, address, shards, replicationFactor, seeds, layout);
     }
@@ -57,7 +59,11 @@ public record Hello(
         });
     }
 
-    /** @throws IllegalArgumentException if the bytes are malformed or of another version */
+    /**
+     * Decodes a message.
+     *
+     * @throws IllegalArgumentException if the bytes are malformed or have another version
+     */
     public static Hello decode(ByteBuffer buffer) {
         return ByteReader.decodeNext("hello", buffer, in -> {
             in.expectVersion(VERSION);

@@ -14,21 +14,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maps each member to its data directory: the original one, or its replacement after a loss. Whoever hears of a
- * replacement keeps it, durably before it tells others, so that the lost directory is recognised should it turn up
- * again: what it holds is out of date, and two directories must not take turns.
+ * Maps each member to its current data directory, which is either the original directory or the replacement of a lost
+ * one. A node that learns of a replacement stores it durably before passing it on, so that the lost directory is
+ * recognized if it reappears. The data in that directory is out of date, and two directories must never alternate as
+ * the same member.
  *
- * <p>Changing methods block for a write to the disk; they are called on the node's control thread. Thread-safe.
+ * <p>Methods that change the mapping block on a disk write and are called on the node's control thread. Thread-safe.
  */
 public final class Identities {
 
     private static final Logger LOG = LoggerFactory.getLogger(Identities.class);
 
     private static final int NODE_ID_DIGITS = 32;
-    /** The end of what stands in the place of a directory that was given up; real ones are random. */
+    /** The suffix of the placeholder ID that replaces an abandoned directory. Real directory IDs are random. */
     private static final String NONE = "0".repeat(NODE_ID_DIGITS - 8);
 
-    /** Keeps a layout, durably. */
+    /** Stores a layout durably. */
     public interface Keeper {
         void keep(ClusterLayout layout);
     }
@@ -41,10 +42,10 @@ public final class Identities {
     private volatile @Nullable ClusterLayout layout;
 
     /**
-     * Nothing is known yet.
+     * Creates an instance that has no layout yet.
      *
-     * @param nodeId the identity of this node's directory; null if it is storage-less
-     * @param refused told once why this node may take part no more
+     * @param nodeId the ID of this node's data directory, or null if the node is storage-less
+     * @param refused receives the reason if this node is excluded from the cluster
      */
     public Identities(
             String self, @Nullable String nodeId, Keeper keeper, LongSupplier wallMillis, Consumer<String> refused) {
@@ -55,43 +56,44 @@ public final class Identities {
         this.refused = refused;
     }
 
-    /** The cluster has formed, or this node comes back to it. */
+    /** Sets the layout when the cluster has formed or when this node rejoins it. */
     public synchronized void formed(ClusterLayout formed) {
         layout = formed;
     }
 
-    /** The layout as known now; null until the cluster has formed. */
+    /** Returns the current layout, or null until the cluster has formed. */
     public @Nullable ClusterLayout layout() {
         return layout;
     }
 
-    /** The directory that stands for {@code node}; null if it is no member. */
+    /** Returns the ID of the current directory of {@code node}, or null if the node is not a member. */
     public @Nullable String nodeIdOf(String node) {
         ClusterLayout known = layout;
         return known == null ? null : known.nodeIdOf(node);
     }
 
-    /** Whether {@code id} is a directory that stands for {@code node} no more. */
+    /** Returns whether {@code id} is a former directory of {@code node} that has been replaced. */
     public boolean isReplaced(String node, String id) {
         ClusterLayout known = layout;
         return known != null && known.knows(node, id) && !id.equals(known.nodeIdOf(node));
     }
 
-    /** Why a directory of this node that stands for it no more may not take part. */
+    /** Returns the message that explains why the replaced directory {@code id} cannot rejoin the cluster. */
     public static String replaced(ClusterLayout layout, String node, String id) {
         if (String.valueOf(layout.nodeIdOf(node)).endsWith(NONE)) {
-            return "data directory " + id + " of node " + node + " was given up: the cluster was told to go on without"
-                    + " it, and what it holds may differ from what the cluster has since. Keep a copy if anything in it"
-                    + " may be missing there, and start the node with an empty one";
+            return "data directory " + id + " of node " + node
+                    + " was abandoned when the cluster was told to continue without it, so its data may"
+                    + " have diverged from the cluster's data. Keep a copy if the directory may contain"
+                    + " writes that the cluster lacks, and start the node with an empty directory";
         }
-        return "data directory " + id + " of node " + node + " was given up when the node came back with directory "
-                + layout.nodeIdOf(node) + ": what it holds is out of date. Start the node on that directory, or with an"
-                + " empty one";
+        return "data directory " + id + " of node " + node + " was replaced when the node rejoined with directory "
+                + layout.nodeIdOf(node) + ", so its data is out of date. Start the node with the"
+                + " newer directory or with an empty directory";
     }
 
     /**
-     * Gives the data directories of {@code nodes} up, although none has taken their place yet: who comes back with one
-     * of them is refused.
+     * Abandons the data directories of {@code nodes} before any replacements exist. A node that returns with one of
+     * these directories is rejected.
      */
     public synchronized void giveUp(Collection<String> nodes) {
         ClusterLayout known = Objects.requireNonNull(layout);
@@ -107,9 +109,9 @@ public final class Identities {
     }
 
     /**
-     * Takes what another node knows.
+     * Merges the directory replacements that another node has reported.
      *
-     * @return whether it was news
+     * @return whether any replacement was new to this node
      */
     public synchronized boolean heard(List<Succession> successions) {
         ClusterLayout known = layout;
@@ -125,10 +127,11 @@ public final class Identities {
     }
 
     /**
-     * Takes a member that comes without a layout, so with an empty directory, for the one whose directory was lost.
+     * Accepts a member's new, empty directory as the replacement of its lost directory. A hello without a layout
+     * indicates an empty directory.
      *
-     * @param heardOfFormer whether the one with the former directory is alive as far as this node knows
-     * @return whether it stands for the member from now on, and did not before
+     * @param heardOfFormer whether a node with the member's former directory is still alive, as far as this node knows
+     * @return whether this call made the new directory the member's current directory
      */
     public synchronized boolean recognise(Hello hello, boolean heardOfFormer) {
         ClusterLayout known = layout;
@@ -144,8 +147,9 @@ public final class Identities {
         }
         if (heardOfFormer) {
             LOG.info(
-                    "node {}: a node with an empty directory comes as {}, which is still connected with its own: it"
-                            + " has to wait until that one is gone",
+                    "node {}: a node with an empty directory wants to join as {},"
+                            + " but that member is still connected with its current directory;"
+                            + " the new node must wait until the member has stopped",
                     self,
                     hello.name());
             return false;
@@ -156,7 +160,7 @@ public final class Identities {
             succeeded = known.succeeded(hello.name(), hello.nodeId(), wallMillis.getAsLong());
         } catch (IllegalArgumentException e) {
             LOG.warn(
-                    "node {}: directory {} of {} is not accepted: {}",
+                    "node {}: rejected directory {} of node {}: {}",
                     self,
                     hello.nodeId(),
                     hello.name(),
@@ -165,7 +169,8 @@ public final class Identities {
         }
         adopt(succeeded);
         LOG.warn(
-                "node {}: {} has lost its data directory {} and comes back with {}: its replicas will be made anew",
+                "node {}: node {} has lost its data directory {} and is"
+                        + " rejoining with directory {}; its replicas will be rebuilt",
                 self,
                 hello.name(),
                 former,
@@ -174,7 +179,8 @@ public final class Identities {
     }
 
     /**
-     * Takes who is a member as of some revision of the catalog; the layout as known then, null before the formation.
+     * Updates the members to those of a catalog revision. Returns the resulting layout, or null if the cluster has not
+     * formed.
      */
     public synchronized @Nullable ClusterLayout roster(ClusterLayout.Roster roster) {
         ClusterLayout known = layout;
@@ -192,7 +198,7 @@ public final class Identities {
         keeper.keep(changed);
         layout = changed;
         if (changed.member(self).isEmpty()) {
-            return; // it has left, which it is told otherwise
+            return; // This node has left the cluster, and it is notified of that separately.
         }
         if (nodeId != null && !nodeId.equals(changed.nodeIdOf(self))) {
             refused.accept(replaced(changed, self, Objects.requireNonNull(nodeId)));

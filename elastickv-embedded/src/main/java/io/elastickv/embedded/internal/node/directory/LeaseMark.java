@@ -8,9 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers, by the file {@value #FILE} in the node's directory, that the node was started with leases (ADR 0022): its
- * replicas may have promised their leaders to elect nobody else for a while. With leases a replica keeps to that after
- * a restart by itself; the first start without them has to wait until all that may have been promised is over.
+ * Uses the marker file {@value #FILE} to record that the node was started with leader leases (ADR 0022). The replicas
+ * of such a node may have promised their leaders not to vote for another candidate for a while. If leases are still
+ * enabled after a restart, each replica keeps that promise by itself. The first start without leases must instead wait
+ * until every possible promise has expired.
  */
 public final class LeaseMark {
 
@@ -19,17 +20,18 @@ public final class LeaseMark {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseMark.class);
 
     /**
-     * For how long a node may be bound by what it has promised before a restart, whatever its settings were then. A
-     * later version must not promise anything for longer before all nodes know.
+     * The longest time for which a promise made before a restart can bind a node, under any settings. A later library
+     * version must not make longer promises until all nodes know the longer limit.
      */
     public static final long LONGEST_LEASE_NANOS = 300_000_000L;
 
     private LeaseMark() {}
 
     /**
-     * Before a node takes part; no other process has its directory any more. Blocks for a moment if need be.
+     * Creates or deletes the marker file to match the setting. Call this method after locking the directory and before
+     * the node joins the cluster. Blocks for {@code longestNanos} if leases were just turned off.
      *
-     * @throws IllegalStateException if that is interrupted, or the file cannot be made or deleted
+     * @throws IllegalStateException if the wait is interrupted, or if the file cannot be created or deleted
      */
     static void settle(Path directory, NodeFiles files, boolean leases, long longestNanos) {
         Path file = directory.resolve(FILE);
@@ -40,16 +42,22 @@ public final class LeaseMark {
             if (leases) {
                 files.openForWriting(file).close();
             } else {
-                LOG.info("dataDirectory = {}: was used with leaseReads; waits until no lease can be left", directory);
+                LOG.info(
+                        "dataDirectory = {}: the node last ran with leaseReads;"
+                                + " waiting until all leader leases have expired",
+                        directory);
                 TimeUnit.NANOSECONDS.sleep(longestNanos);
                 files.delete(file);
             }
             files.forceDirectory(directory);
         } catch (IOException e) {
-            throw new IllegalStateException("file " + file + ": cannot be made or deleted (" + e + ")", e);
+            throw new IllegalStateException("file " + file + ": cannot be created or deleted (" + e + ")", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("dataDirectory = " + directory + ": interrupted", e);
+            throw new IllegalStateException(
+                    "dataDirectory = " + directory
+                            + ": the thread was interrupted while waiting for leader leases to expire",
+                    e);
         }
     }
 }

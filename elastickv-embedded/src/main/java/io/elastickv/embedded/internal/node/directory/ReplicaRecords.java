@@ -5,27 +5,27 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Stores durably which replicas a node holds. */
+/** Durably records which replicas a node holds. */
 public interface ReplicaRecords {
 
-    /** The identity of the directory. */
+    /** Returns the ID of the data directory. */
     String nodeId();
 
-    /** Where it is. */
+    /** Returns the path of the data directory. */
     Path path();
 
     /**
-     * The replicas that it holds, as part of {@code layout}; null if it never held any of that cluster.
+     * Returns the replicas that the directory holds in the cluster of {@code layout}, or null if it has never held any.
      *
-     * @throws IllegalStateException if the file is damaged, or of another directory or cluster
+     * @throws IllegalStateException if the file is damaged or belongs to another directory or cluster
      */
     @Nullable
     HeldReplicas replicas(ClusterLayout layout);
 
     /**
-     * Keeps them.
+     * Durably replaces the record.
      *
-     * @throws UncheckedIOException if they cannot be written; then the former ones may be kept, or these
+     * @throws UncheckedIOException if the write fails, in which case either the old or the new record is stored
      */
     void saveReplicas(HeldReplicas replicas);
 }

@@ -18,36 +18,38 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * How a shard's group began, which is the same for all of its replicas for ever: what one of them starts from that has
- * no checkpoint. What the shard owns now, and who its members are now, comes from its log.
+ * The split origin of a shard, which describes how the shard's log began. The origin is the same for all replicas and
+ * never changes. A replica without a checkpoint starts from the origin, and the shard's current slots and members then
+ * follow from the log.
  *
- * <p>As text, in files and messages: {@code parent epoch first-last[,first-last...] configuration}, the last in
- * hexadecimal digits, as {@link Configuration#encode} has it.
+ * <p>The text form in files and messages is {@code parent epoch first-last[,first-last...] configuration}. The
+ * configuration is the result of {@link Configuration#encode} in hexadecimal digits.
  *
- * @param shard its number
- * @param parent the shard it was split off from; {@link #NONE} if the cluster was formed with it
- * @param epoch of its ownership at the beginning of its log
- * @param slots at the beginning of its log
- * @param members of its group at the beginning of its log; the node of the first voter should lead it
+ * @param shard the shard's ID
+ * @param parent the shard that this shard was split off from, or {@link #NONE} for one of the cluster's initial shards
+ * @param epoch the ownership epoch at the start of the log
+ * @param slots the shard's slots at the start of the log
+ * @param members the group's members at the start of the log; the node of the first voter is the preferred leader
  */
 public record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slots, Configuration members) {
 
-    /** In place of a parent. */
+    /** The value of {@code parent} for a shard that has no parent. */
     public static final int NONE = -1;
 
     public ShardBirth {
         slots = List.copyOf(slots);
         if (slots.isEmpty() || members.voters().isEmpty()) {
-            throw new IllegalArgumentException("shard " + shard + ": slots " + slots + ", members " + members);
+            throw new IllegalArgumentException("shard " + shard
+                    + " needs at least one slot and one voter, but has slots " + slots + ", members " + members);
         }
     }
 
-    /** That of a shard that the cluster was formed with. */
+    /** Returns the origin of one of the cluster's initial shards. */
     public static ShardBirth formed(ClusterLayout layout, ShardPlacement placement) {
         return new ShardBirth(placement.id(), NONE, placement.epoch(), placement.slots(), initial(layout, placement));
     }
 
-    /** That of the shard that {@code split} makes of {@code slots} of {@code parent}. */
+    /** Returns the origin of the shard that {@code split} creates from the given slots of {@code parent}. */
     public static ShardBirth of(int parent, OwnershipCommand.SplitShard split, SlotRanges slots) {
         return new ShardBirth(
                 split.newShard(),
@@ -57,22 +59,22 @@ public record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slot
                 Configuration.decode(split.configuration()));
     }
 
-    /** Whether it was split off. */
+    /** Returns whether the shard was created by a split. */
     public boolean isSplitOff() {
         return parent != NONE;
     }
 
-    /** The node that should lead it. */
+    /** Returns the node that should lead the shard. */
     public String preferredLeader() {
         return MemberId.node(members.voters().get(0));
     }
 
-    /** The nodes that its voters were on. */
+    /** Returns the nodes of the shard's initial voters. */
     public List<String> nodes() {
         return members.voters().stream().map(MemberId::node).distinct().toList();
     }
 
-    /** As text. */
+    /** Returns the text form. */
     public String text() {
         List<String> ranges = new ArrayList<>();
         slots.forEach(range -> ranges.add(range.first() + "-" + range.last()));
@@ -81,14 +83,15 @@ public record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slot
     }
 
     /**
-     * Reads what {@link #text()} gave.
+     * Parses the result of {@link #text()}.
      *
-     * @throws IllegalArgumentException if it is something else
+     * @throws IllegalArgumentException if the text is malformed
      */
     public static ShardBirth parse(int shard, String text) {
         String[] fields = text.split(" ", -1);
         if (fields.length != 4) {
-            throw new IllegalArgumentException("the birth of shard " + shard + " has " + fields.length + " fields");
+            throw new IllegalArgumentException(
+                    "the split origin of shard " + shard + " has " + fields.length + " fields instead of 4");
         }
         List<SlotRange> slots = new ArrayList<>();
         for (String range : fields[2].split(",", -1)) {
@@ -101,11 +104,11 @@ public record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slot
             Configuration members = Configuration.decode(HexFormat.of().parseHex(fields[3]));
             return new ShardBirth(shard, Integer.parseInt(fields[0]), Long.parseLong(fields[1]), slots, members);
         } catch (MalformedMessageException e) {
-            throw new IllegalArgumentException("the birth of shard " + shard + ": " + e.getMessage(), e);
+            throw new IllegalArgumentException("the split origin of shard " + shard + ": " + e.getMessage(), e);
         }
     }
 
-    /** The members that {@code placement} was formed with. */
+    /** Returns the configuration that the group of {@code placement} had when the cluster was formed. */
     public static Configuration initial(ClusterLayout layout, ShardPlacement placement) {
         List<String> voters = new ArrayList<>();
         for (String node : placement.replicas()) {
@@ -119,7 +122,7 @@ public record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slot
         return Configuration.of(voters);
     }
 
-    /** A state machine as of the beginning of the shard's log. */
+    /** Creates a state machine in the state at the start of the shard's log. */
     public ShardStateMachine newMachine(StorageEngine engine) {
         return ShardStateMachine.create(shard, epoch, SlotRanges.of(slots), engine, StorageOptions.DEFAULTS);
     }

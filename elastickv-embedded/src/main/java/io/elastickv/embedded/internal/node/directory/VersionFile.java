@@ -8,14 +8,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The file {@value #FILE} of a node's directory: the cluster version that its data may need. Without it that is the
- * first.
+ * The file {@value #FILE} in a node's data directory, which records the cluster version that the data may require. A
+ * directory without this file has the first cluster version.
  */
 final class VersionFile {
     static final String FILE = "version";
 
     private static final String KIND = "elastickv-version";
-    private static final String REMEDY = "delete it, it is written anew";
+    private static final String REMEDY = "delete the file, and the node will recreate it";
     private static final Pattern FIELDS = Pattern.compile("active=([0-9]{1,5})\nrelease=(.*)");
 
     private VersionFile() {}
@@ -26,9 +26,9 @@ final class VersionFile {
     }
 
     /**
-     * Returns the version of the directory.
+     * Returns the cluster version of the directory.
      *
-     * @throws IllegalStateException if this library does not understand it
+     * @throws IllegalStateException if this library does not support that version
      */
     static int check(Path directory) throws IOException {
         Path file = directory.resolve(FILE);
@@ -37,7 +37,7 @@ final class VersionFile {
         }
         Matcher fields = FIELDS.matcher(String.join("\n", CheckedText.read(file, KIND, 1, REMEDY)));
         if (!fields.lookingAt()) {
-            throw new IllegalStateException("file " + file + ": names no version; " + REMEDY);
+            throw new IllegalStateException("file " + file + ": does not contain a version; " + REMEDY);
         }
         int version = Integer.parseInt(fields.group(1));
         if (version > ClusterVersion.CURRENT) {

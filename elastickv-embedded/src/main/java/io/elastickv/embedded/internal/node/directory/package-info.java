@@ -1,6 +1,6 @@
 /**
- * A node's data directory: its identity, the small text files in it, and which directory stands for each member (ADR
- * 0006).
+ * A node's data directory: its identity, its small text files, and the mapping from each member to its current
+ * directory (ADR 0006).
  */
 @NullMarked
 package io.elastickv.embedded.internal.node.directory;

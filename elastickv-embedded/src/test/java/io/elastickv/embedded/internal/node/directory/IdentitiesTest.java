@@ -96,7 +96,7 @@ class IdentitiesTest {
         assertThat(refused)
                 .singleElement()
                 .asString()
-                .contains("data directory aaaaaaaa of node n1 was given up", "gggggggg");
+                .contains("data directory aaaaaaaa of node n1 was replaced", "gggggggg");
         assertThat(kept).hasSize(2);
     }
 

@@ -197,7 +197,7 @@ class NodeDirectoryTest {
         open().close();
         Path file = directory().resolve("node");
         Files.writeString(file, sealed(file, "elastickv-node 2", "elastickv-node 3"));
-        assertRefused("is of format 'elastickv-node 3', this version of the library reads 'elastickv-node 2'");
+        assertRefused("has format 'elastickv-node 3', but this version of the library reads 'elastickv-node 2'");
     }
 
     @Test

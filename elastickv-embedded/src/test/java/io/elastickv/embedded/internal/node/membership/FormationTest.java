@@ -351,7 +351,7 @@ class FormationTest {
     void aDirectoryThatWasReplacedIsRefused() {
         ClusterLayout layout = layout("id1", "id2", "id3").succeeded("n1", "new", 1);
         assertThat(refusal(hello(1), hello(2, "n2", "id2", layout)))
-                .contains("data directory id1 of node n1 was given up", "came back with directory new");
+                .contains("data directory id1 of node n1 was replaced", "rejoined with directory new");
     }
 
     @Test
