@@ -7,44 +7,43 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The file operations that the log and the checkpoints need, and nothing more: the seam at which tests inject faults
- * and power cuts. All methods may block; implementations are used by several threads, each {@link NodeFile} that writes
- * by one.
+ * The file operations that the log and the checkpoints need. Tests implement this interface to inject faults and power
+ * failures. All methods may block unless stated otherwise. Implementations must be thread-safe, but each
+ * {@link NodeFile} is written by only one thread.
  */
 public interface NodeFiles {
 
-    /** The file system of this machine. */
+    /** Returns the implementation that uses the real file system. */
     static NodeFiles system() {
         return SystemFiles.INSTANCE;
     }
 
-    /** Creates {@code directory} and its parents if they are missing; durable when it returns. */
+    /** Creates {@code directory} and any missing parents. The directories are durable when this method returns. */
     void createDirectories(Path directory) throws IOException;
 
-    /** The names of all that is directly in {@code directory}, in any order. */
+    /** Returns the names of the files and directories directly in {@code directory}, in no particular order. */
     List<String> list(Path directory) throws IOException;
 
-    /** Opens {@code file} for reading and writing; creates it, empty, if it is missing. */
+    /** Opens {@code file} for reading and writing, and creates an empty file if none exists. */
     NodeFile openForWriting(Path file) throws IOException;
 
     /** Opens an existing {@code file} for reading. */
     NodeFile openForReading(Path file) throws IOException;
 
-    /** Deletes {@code file}, which may be an empty directory; durable only after {@link #forceDirectory}. */
+    /** Deletes a file or an empty directory. The deletion is durable only after {@link #forceDirectory}. */
     void delete(Path file) throws IOException;
 
     /**
-     * Gives {@code file} the name {@code target} in one step, in place of the file that may have it; durable only after
-     * {@link #forceDirectory}. Both are in one directory.
+     * Atomically renames {@code file} to {@code target}, replacing any existing file. Both paths must be in the same
+     * directory. The rename is durable only after {@link #forceDirectory}.
      */
     void move(Path file, Path target) throws IOException;
 
-    /** Whether {@code path} is there. */
+    /** Returns whether {@code path} exists. */
     boolean exists(Path path) throws IOException;
 
     /**
-     * Makes creations, deletions and new names in {@code directory} durable, as far as the file system lets a program
-     * do that.
+     * Makes the creations, deletions and renames in {@code directory} durable, as far as the file system supports that.
      */
     void forceDirectory(Path directory) throws IOException;
 
@@ -53,19 +52,28 @@ public interface NodeFiles {
         return false;
     }
 
-    /** One open file; all access is positional. */
+    /** An open file. Every read and write takes an explicit position. */
     interface NodeFile extends Closeable {
 
-        /** Reads at most the remaining bytes of {@code target}; -1 at or behind the end of the file. */
+        /**
+         * Reads bytes into {@code target}, and returns their number, or -1 if {@code position} is at or past the end of
+         * the file.
+         */
         int read(ByteBuffer target, long position) throws IOException;
 
-        /** Writes at most the remaining bytes of {@code source}, possibly fewer; extends the file as needed. */
+        /**
+         * Writes some or all of the remaining bytes of {@code source}, and returns their number. Extends the file if
+         * necessary.
+         */
         int write(ByteBuffer source, long position) throws IOException;
 
-        /** Makes all earlier writes durable; the size too; other metadata only if {@code metadata}. */
+        /**
+         * Makes all earlier writes and the file size durable. Other metadata is synced only if {@code metadata} is
+         * true.
+         */
         void force(boolean metadata) throws IOException;
 
-        /** The length in bytes. */
+        /** Returns the length of the file in bytes. */
         long size() throws IOException;
     }
 }

@@ -26,7 +26,9 @@ class AdmissionTest {
         ShardOperation third = operation();
         assertThat(admission.take(third, 1)).isFalse();
         OverloadedException refusal = admission.refusal();
-        assertThat(refusal).hasMessage("this node has 2 operations (2 bytes) in flight; admitted are 2 of 1000 bytes");
+        assertThat(refusal)
+                .hasMessage("this node has 2 operations (2 bytes) in flight, and its limits are 2"
+                        + " operations and 1000 bytes; retry later, or start fewer operations at a time");
         assertThat(refusal.retryAfter()).isPositive();
         admission.release(third);
         assertThat(admission.operations()).as("who was refused holds nothing").isEqualTo(2);
@@ -197,7 +199,7 @@ class AdmissionTest {
         admission.expire(100);
         assertThat(told.failure())
                 .isInstanceOf(OverloadedException.class)
-                .hasMessageContaining("this node has 1 operations of 1 bytes under way");
+                .hasMessageContaining("this node has 1 operations (1 bytes) in flight");
         admission.release(first);
         assertThat(admission.operations()).isZero();
     }

@@ -16,10 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a node has on disk, opened.
+ * A node's open data directory and write-ahead log.
  *
- * @param directory null if the node is storage-less
- * @param log null if the node is storage-less
+ * @param directory the data directory, or null if the node is storage-less
+ * @param log the write-ahead log, or null if the node is storage-less
  */
 public record NodeDisk(
         @Nullable NodeDirectory directory, @Nullable NodeLog log) {
@@ -27,9 +27,9 @@ public record NodeDisk(
     private static final Logger LOG = LoggerFactory.getLogger(NodeDisk.class);
 
     /**
-     * Opens the directory and the log, and checks that the node may be started with what is there.
+     * Opens the directory and the log, and checks that the stored data is compatible with the node's configuration.
      *
-     * @throws IllegalStateException if the directory can't be used, is damaged, or is that of another node or cluster
+     * @throws IllegalStateException if the directory cannot be used, is damaged, or belongs to another node or cluster
      */
     public static NodeDisk open(NodeConfig config) {
         if (config.storage().dataDirectory() == null) {
@@ -62,7 +62,7 @@ public record NodeDisk(
                             .withSegmentBytes(config.storage().segmentBytes())));
         } catch (LogException e) {
             closeQuietly(directory);
-            // Callers are promised one kind of exception for all that is wrong with the directory.
+            // The API promises a single exception type for every problem with the directory.
             throw new IllegalStateException(e.getMessage(), e);
         } catch (RuntimeException | Error e) {
             closeQuietly(directory);
@@ -70,7 +70,10 @@ public record NodeDisk(
         }
     }
 
-    /** The default address is one of the loopback interface: whoever forgets the setting has not moved there. */
+    /**
+     * Rejects a loopback address if no other known address is a loopback address. Loopback is the default, so the user
+     * has probably forgotten the setting rather than moved the node.
+     */
     private static void checkAddress(NodeConfig config, ClusterLayout layout) {
         Stream<PeerAddress> known = Stream.concat(
                 layout.members().stream().map(member -> PeerAddress.parse(member.address())),
@@ -79,13 +82,16 @@ public record NodeDisk(
                 && config.network().address().isLoopback()
                 && known.noneMatch(PeerAddress::isLoopback)) {
             throw new IllegalStateException("address = " + config.network().address()
-                    + ": the other members cannot reach that, and know this node at "
+                    + ": the other members cannot reach this loopback address, and they know this node at "
                     + layout.member(config.name()).orElseThrow().address()
-                    + ". Set its address; if all have moved to this machine, also new seeds");
+                    + ". Set this node's address. If all nodes have moved to this machine, set new seeds as well");
         }
     }
 
-    /** Who is told to join others, and goes on alone with an old directory, would seem to be one of them. */
+    /**
+     * Rejects the directory of a single-node cluster if the node is configured to join other nodes. The node would
+     * otherwise keep running alone while appearing to be part of their cluster.
+     */
     private static void checkCluster(NodeConfig config, ClusterLayout layout) {
         boolean wasAlone = layout.initialMembers().size() == 1
                 && layout.members().size() == 1
@@ -97,13 +103,13 @@ public record NodeDisk(
         if (wasAlone && !others.isEmpty()) {
             throw new IllegalStateException(
                     "dataDirectory = " + config.storage().dataDirectory()
-                            + ": it has the data of a cluster that this node is alone in,"
-                            + " but the node is to be in one with "
+                            + ": the directory has the data of a cluster that this node is alone in,"
+                            + " but the node is configured to be in a cluster with "
                             + others
                             + ". To keep the data, start this node without seeds and"
                             + " without join, and the others with join("
                             + config.network().address()
-                            + "). To leave it behind, give this node an empty directory");
+                            + "). To abandon the data, give this node an empty directory");
         }
     }
 
@@ -112,7 +118,7 @@ public record NodeDisk(
         closeQuietly(directory);
     }
 
-    /** Closes {@code resource}, if there is one; what it throws is only logged. */
+    /** Closes {@code resource} unless it is null. An exception is logged and not rethrown. */
     public static void closeQuietly(@Nullable AutoCloseable resource) {
         if (resource == null) {
             return;
@@ -120,7 +126,7 @@ public record NodeDisk(
         try {
             resource.close();
         } catch (Exception e) {
-            LOG.warn("{} did not close", resource.getClass().getSimpleName(), e);
+            LOG.warn("could not close {}", resource.getClass().getSimpleName(), e);
         }
     }
 }

@@ -213,7 +213,7 @@ class CheckpointFormatTest {
         CheckpointDirectory opened = CheckpointDirectory.open(files.put(manifest, bytes), Path.of("/d"), 7);
         assertThat(opened.damaged())
                 .containsExactly("checkpoint file /d/0000000000000001.manifest, offset 8:"
-                        + " the manifest has format version 4, known are 1" + " to 3");
+                        + " the manifest has format version 4, but the supported versions are 1 to 3");
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, 76);
         ByteBuffer.wrap(bytes).putInt(76, (int) crc.getValue());
