@@ -63,10 +63,12 @@ final class DescriptorShortageIT {
 
             limitDescriptors(member, 1);
             writeUntilRefused(store, member);
-            // This is more than a leader accepts while its own log is stalled.
-            for (int i = 0; i < 600; i++) {
+            for (int i = 0; i < 150; i++) {
                 write(store.withTimeout(PATIENCE));
             }
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(cluster.client().cluster().shards())
+                            .noneMatch(shard -> shard.leader().orElse("p0").equals("p0")));
 
             limitDescriptors(member, 1_000);
             assertRecovers(store, member);

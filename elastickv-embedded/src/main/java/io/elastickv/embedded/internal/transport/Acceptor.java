@@ -35,6 +35,8 @@ final class Acceptor extends ServerSocket {
 
     private final Consumer<Socket> handshake;
     private final TransportThreads threads;
+    private final WarningThrottle warnings = new WarningThrottle();
+    private final long createdNanos = System.nanoTime();
     private final int maxUnidentified;
     private final Deque<Socket> unidentified = new ArrayDeque<>();
 
@@ -91,10 +93,12 @@ final class Acceptor extends ServerSocket {
                     throw new SocketException("the node does not listen any more");
                 }
                 // For example, the process has temporarily run out of file descriptors or threads.
-                log.warn(
-                        "cannot accept a connection at {}; retrying. Check the limits on open files and threads.",
-                        getLocalSocketAddress(),
-                        e);
+                if (warnings.pass(System.nanoTime() - createdNanos)) {
+                    log.warn(
+                            "cannot accept a connection at {}; retrying. Check the limits on open files and threads.",
+                            getLocalSocketAddress(),
+                            e);
+                }
                 LockSupport.parkNanos(ERROR_PAUSE_NANOS);
             }
         }

@@ -32,6 +32,15 @@ class DutyCycleTest {
     }
 
     @Test
+    void aStepThatWasBlockedCausesOnlyAShortPause() {
+        Runnable step = pace.begin();
+        pace.setPauses(3);
+        now += 30_000 * MILLI;
+        step.run();
+        assertThat(slept).containsExactly(1_000 * MILLI);
+    }
+
+    @Test
     void theFurtherBehindTheShorterThePauses() {
         assertThat(CheckpointPolicy.pauses(0)).isEqualTo(3);
         assertThat(CheckpointPolicy.pauses(1.9)).isEqualTo(3);
