@@ -20,8 +20,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * This version and the next one serve together. The next one is these sources with {@code next-version.patch}, which
- * adds a command and changes a record of the catalog, and with a JGroups that calls itself another minor version.
+ * Runs this version and a simulated next version in one cluster. The next version consists of these sources plus
+ * {@code next-version.patch}, which adds a command and changes a catalog record. Its JGroups also reports a different
+ * minor version.
  */
 @Timeout(300)
 final class RollingUpgradeIT {
@@ -55,7 +56,7 @@ final class RollingUpgradeIT {
                 load.stopAndCheck("to the next version and back");
             }
 
-            // Without the client, which is of this version, only the hold is in the way.
+            // Once the client, which runs this version, has left, only the hold prevents the activation.
             cluster.client().close();
             cluster.killAll();
             settings.put("patch", next);
@@ -107,7 +108,7 @@ final class RollingUpgradeIT {
         assertThat(git.getErrorStream()).hasContent("");
         assertThat(git.waitFor()).isZero();
         Path classes = ProcessMember.compilePatch(changed, directory);
-        // Where the jar's relocated JGroups looks, and where the stock one does when the test runs from an IDE.
+        // The relocated JGroups in the jar reads the first location. The unrelocated one, in an IDE, reads the second.
         for (String place : List.of("io/elastickv/embedded/internal/shaded", "")) {
             Path jgroups = Files.createDirectories(classes.resolve(place)).resolve("JGROUPS_VERSION.properties");
             Files.writeString(jgroups, "jgroups.version=5.9.0.Final\n");

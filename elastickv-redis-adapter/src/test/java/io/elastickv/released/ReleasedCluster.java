@@ -19,9 +19,9 @@ import java.util.Optional;
 import org.awaitility.Awaitility;
 
 /**
- * A cluster of three whose data was written by commit 4d3ea7a: {@link #main}, run against the classes of that commit,
- * left what {@code released/cluster.zip} has. The members' addresses are part of it. Only what that commit has is used
- * here.
+ * A three-node cluster whose data was written by commit 4d3ea7a. Running {@link #main} with the classes of that commit
+ * produced {@code released/cluster.zip}, so this class may use only the API of that commit. The data contains the
+ * addresses of the members.
  */
 @SuppressWarnings("deprecation") // calls as programs of the first release do
 final class ReleasedCluster {
@@ -35,7 +35,7 @@ final class ReleasedCluster {
 
     private ReleasedCluster() {}
 
-    /** Writes, checkpoints, splits, merges, writes on, and ends as {@code kill -9} does. */
+    /** Writes data before and after splits and a merge, exports a backup, and halts as {@code kill -9} would. */
     public static void main(String[] args) throws Exception {
         Path directory = Path.of(args[0]);
         List<ElastickvNode> nodes = start(directory);
@@ -71,7 +71,7 @@ final class ReleasedCluster {
         }
     }
 
-    /** Starts all nodes, with data or without. */
+    /** Starts all nodes, using any data that is already in the directory. */
     static List<ElastickvNode> start(Path directory) {
         List<ElastickvNode> nodes = new ArrayList<>();
         for (int i = 1; i <= NODES; i++) {
@@ -93,7 +93,10 @@ final class ReleasedCluster {
                 .dataDirectory(directory.resolve("n" + number));
     }
 
-    /** Whether a store has what {@link #main} wrote; deleted keys are in the backup. */
+    /**
+     * Checks that a store contains the data that {@link #main} wrote. The backup still contains the keys that were
+     * deleted later.
+     */
     static void check(KeyValueStore store, boolean afterDeletions) {
         for (int i = 0; i < KEYS; i++) {
             var found = store.get(key("k" + i));
@@ -118,7 +121,7 @@ final class ReleasedCluster {
         return Bytes.utf8(("value " + i + " ").repeat(10 + i % 20));
     }
 
-    /** All values of a byte, in turn. */
+    /** Returns bytes that cycle through all 256 values. */
     private static Bytes binary(int length) {
         byte[] bytes = new byte[length];
         for (int i = 0; i < length; i++) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the first release stored opens whole, although its processes were killed. */
+/** Checks that the data of the first release opens completely, although its processes were killed. */
 @Timeout(180)
 class ReleasedDataIT {
 
@@ -58,7 +58,7 @@ class ReleasedDataIT {
             }
             assertThat(nodes.get(0).cluster().shards()).hasSize(3);
             nodes.get(1).store().put(Bytes.utf8("new"), Bytes.utf8("1"));
-            // All members are updated now, so the first release is to refuse the directory by its format.
+            // All members are upgraded, so the directory gets a format that the first release rejects.
             Awaitility.await()
                     .atMost(PATIENCE)
                     .until(() ->
