@@ -158,7 +158,9 @@ final class RoundTrip {
             return null;
         }
         // A field that is neither a property nor relevant to equals is taken to be a cache.
-        boolean equal = !original.getClass().isRecord() && shape.overridesEquals() && original.equals(copy);
+        // Without such a field, equals is not called, because a generated equals overflows the stack on a cycle.
+        boolean equal =
+                shape.overridesEquals() && !shape.states().stream().allMatch(State::property) && original.equals(copy);
         return compareFields(pair, original, copy, equal);
     }
 

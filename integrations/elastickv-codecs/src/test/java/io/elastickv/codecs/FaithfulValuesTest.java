@@ -101,6 +101,16 @@ class FaithfulValuesTest {
     @JsonIdentityInfo(generator = ObjectIdGenerators.IntSequenceGenerator.class)
     public static class Ring {
         public Ring next = this;
+
+        @Override
+        public boolean equals(Object other) {
+            return this == other || (other instanceof Ring ring && next.equals(ring.next));
+        }
+
+        @Override
+        public int hashCode() {
+            return 1;
+        }
     }
 
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
