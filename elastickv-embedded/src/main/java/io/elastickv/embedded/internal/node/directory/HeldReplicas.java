@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>the checksum of {@link CheckedText}
  * </ul>
  *
- * <p>A replica without a {@code birth} line belongs to one of the cluster's initial shards. Format 1, which can also be
- * read, has no {@code birth} lines.
+ * <p>A replica without a {@code birth=} line belongs to one of the cluster's initial shards. Format 1, which can also
+ * be read, has no {@code birth=} lines.
  *
  * @param clusterId the cluster ID, as 32 hexadecimal digits
  * @param nodeId the ID of the data directory
