@@ -6,25 +6,29 @@ import io.elastickv.embedded.internal.common.GroupName;
 import java.util.List;
 
 /**
- * The group that agrees on the placement of all others: which nodes and shards there are and what is being done to
- * them. It is a group as those of the shards are, with a key space of its own, on some of the nodes.
+ * Constants and helpers for the catalog, the Raft group that stores the cluster's metadata. The metadata lists the
+ * nodes, the shards and the placement operations. The catalog is replicated in the same way as a shard, but has its own
+ * key space and has replicas on only some of the nodes.
  */
 public final class Catalog {
 
-    /** Its group's number, above those of all shards. */
+    /** The id of the catalog's Raft group, which is higher than every shard id. */
     public static final int GROUP = GroupName.CATALOG;
 
-    /** It has so many replicas, if there are as many nodes: it survives the loss of two. */
+    /** The number of catalog replicas in a cluster with enough nodes. Five replicas tolerate the loss of two. */
     public static final int REPLICAS = 5;
 
     private Catalog() {}
 
-    /** How many replicas it should have where {@code nodes} nodes store data: an odd number, except for two nodes. */
+    /**
+     * Returns the number of replicas that the catalog should have when {@code nodes} nodes store data. The number is
+     * odd, except in a cluster of two nodes.
+     */
     public static int replicas(int nodes) {
         return nodes >= REPLICAS ? REPLICAS : nodes == 4 ? 3 : nodes;
     }
 
-    /** Where it was when the cluster was formed. */
+    /** Returns the placement that the catalog had when the cluster was formed. */
     public static ShardPlacement placement(ClusterLayout layout) {
         List<Member> initial = layout.initialMembers();
         return new ShardPlacement(

@@ -14,16 +14,19 @@ import io.elastickv.embedded.internal.placement.plan.ShardStamps;
 import java.util.List;
 import java.util.function.Function;
 
-/** The bytes of the catalog's records; docs/formats.md has them field by field. Each begins with its version. */
+/**
+ * Encodes and decodes the catalog's records. Each record starts with its format version. docs/formats.md describes the
+ * fields.
+ */
 final class CatalogCodec {
 
     static final int VERSION = 1;
     private static final int VERSIONED_SETTINGS = 2;
 
-    /** What the counters and the revision are written from. */
+    /** The ids that the next new shard and the next new operation will get. */
     record Counters(int nextShard, long nextOperation) {}
 
-    /** The record that each change writes. */
+    /** The catalog's revision number and the time of that revision. Every change rewrites this record. */
     record Revision(long revision, long millis) {}
 
     private CatalogCodec() {}
@@ -175,8 +178,8 @@ final class CatalogCodec {
     }
 
     /**
-     * Nodes of the first released version can read it as long as there may be any: it has the second format only after
-     * that.
+     * Encodes the settings. The first format is used while the cluster version is {@link ClusterVersion#FIRST}, so that
+     * nodes of the first release can read the record. Later cluster versions use the second format.
      */
     static byte[] encode(CatalogSettings settings) {
         boolean first = settings.version() == ClusterVersion.FIRST;
@@ -229,7 +232,7 @@ final class CatalogCodec {
         return read(key, value, in -> new Revision(in.getLong(), in.getLong()));
     }
 
-    // Codes: what is written does not depend on the order in which constants are declared
+    // Enum constants have explicit codes, so that the stored bytes do not depend on the order of their declaration.
 
     static int code(Automation automation) {
         return switch (automation) {
@@ -244,7 +247,7 @@ final class CatalogCodec {
             case 1 -> Automation.OFF;
             case 2 -> Automation.REPAIRS;
             case 3 -> Automation.ALL;
-            default -> throw new IllegalArgumentException("automation " + code + " is not known");
+            default -> throw new IllegalArgumentException("unknown automation code " + code);
         };
     }
 
@@ -261,11 +264,11 @@ final class CatalogCodec {
             case 1 -> Lifecycle.JOINING;
             case 2 -> Lifecycle.ACTIVE;
             case 3 -> Lifecycle.DRAINING;
-            default -> throw new IllegalArgumentException("lifecycle " + code + " of a node is not known");
+            default -> throw new IllegalArgumentException("unknown node lifecycle code " + code);
         };
     }
 
-    // Fields
+    // Helpers for individual fields.
 
     private static void writeRange(ByteWriter out, SlotRange range) {
         out.putShort(range.first());

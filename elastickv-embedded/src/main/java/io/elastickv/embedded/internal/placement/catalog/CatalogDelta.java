@@ -9,49 +9,51 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What changes from one revision of the catalog to a later one: records to be written and to be removed. Immutable.
+ * The records to write and to remove in order to get from one revision of the catalog to a later revision. Instances
+ * are immutable. The encoding is:
  *
  * <pre>
  * version u8 = 1 | from i64 | to i64 | count i32
  *   | each: key (u16 length, modified UTF-8), length i32 of the value or -1 if it is removed, value
  * </pre>
  *
- * @param from the revision it begins at
- * @param to the revision it leads to
- * @param entries the records, each at most once; the one of the revision is among them
+ * @param from the revision to which the delta applies
+ * @param to the revision that results from the delta
+ * @param entries the changed records, including the revision record; each key occurs at most once
  */
 public record CatalogDelta(long from, long to, List<Entry> entries) {
 
     private static final int VERSION = 1;
 
     /**
-     * A record.
+     * A record to write or to remove.
      *
-     * @param key its key, with {@link CatalogKeys#PREFIX}
-     * @param value its bytes, which nobody changes; null if it is removed
+     * @param key the record's key, including {@link CatalogKeys#PREFIX}
+     * @param value the record's bytes, which must not be modified, or null if the record is removed
      */
-    @SuppressWarnings("ArrayRecordComponent") // the bytes are passed on, never compared
+    @SuppressWarnings("ArrayRecordComponent") // the array is only passed on and is never compared
     public record Entry(String key, byte @Nullable [] value) {}
 
     /**
-     * Copies the list.
+     * Validates the delta and copies the list of entries.
      *
-     * @throws IllegalArgumentException if it does not lead to a later revision, or has a key twice
+     * @throws IllegalArgumentException if {@code from} is negative, {@code to} is not greater than {@code from}, or a
+     *     key occurs twice
      */
     public CatalogDelta {
         entries = List.copyOf(entries);
         if (from < 0 || to <= from) {
-            throw new IllegalArgumentException("a change from revision " + from + " to " + to);
+            throw new IllegalArgumentException("a catalog change cannot lead from revision " + from + " to revision " + to);
         }
         Set<String> keys = new HashSet<>();
         for (Entry entry : entries) {
             if (!keys.add(entry.key())) {
-                throw new IllegalArgumentException("a change of the catalog has " + entry.key() + " twice");
+                throw new IllegalArgumentException("a catalog change contains the record " + entry.key() + " twice");
             }
         }
     }
 
-    /** As bytes. */
+    /** Returns the encoded form of this delta. */
     public byte[] encode() {
         return ByteWriter.encode(out -> {
             out.putByte(VERSION);
@@ -70,9 +72,9 @@ public record CatalogDelta(long from, long to, List<Entry> entries) {
     }
 
     /**
-     * Reads what {@link #encode} gave.
+     * Decodes the output of {@link #encode}.
      *
-     * @throws IllegalArgumentException if it is damaged or of another version
+     * @throws IllegalArgumentException if the bytes are corrupt or have an unsupported format version
      */
     public static CatalogDelta decode(byte[] bytes) {
         return ByteReader.decode("a change of the catalog", bytes, in -> {

@@ -7,7 +7,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** What changed between two revisions of the catalog, as records. */
+/** Computes the {@link CatalogDelta} between two revisions of the catalog. */
 final class CatalogDiff {
 
     private final List<CatalogDelta.Entry> entries = new ArrayList<>();

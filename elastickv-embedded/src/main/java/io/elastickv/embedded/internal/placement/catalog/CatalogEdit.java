@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A change of the catalog while it is being put together, from one revision to the next. Not thread-safe. */
+/** A builder for the change from one revision of the catalog to the next. This class is not thread-safe. */
 public final class CatalogEdit {
 
     private final CatalogState from;
@@ -31,7 +31,10 @@ public final class CatalogEdit {
         return nodes.containsKey(name) ? nodes.get(name) : from.nodes().get(name);
     }
 
-    /** The shard, or the catalog's own group, as it is with what was changed so far. */
+    /**
+     * Returns the record of a shard or of the catalog's own group, including the changes made so far, or null if the
+     * group does not exist.
+     */
     public @Nullable CatalogShard group(int id) {
         return shards.containsKey(id) ? shards.get(id) : from.group(id);
     }
@@ -67,7 +70,8 @@ public final class CatalogEdit {
 
     public CatalogEdit end(PastOperation past) {
         running.put(past.id(), null);
-        // Not before others that have ended, whatever clocks say: the first ones are forgotten first.
+        // The history discards the operations with the earliest end times first. End times must therefore never
+        // decrease, even if the clock goes backwards.
         long least = ended.isEmpty()
                 ? from.lastEndMillis()
                 : ended.get(ended.size() - 1).endedMillis();
@@ -89,17 +93,17 @@ public final class CatalogEdit {
         return this;
     }
 
-    /** A number for a new shard. */
+    /** Allocates the id for a new shard. */
     public int takeShard() {
         return nextShard++;
     }
 
-    /** A number for a new operation. */
+    /** Allocates the id for a new operation. */
     public long takeOperation() {
         return nextOperation++;
     }
 
-    /** Whether nothing was changed. */
+    /** Returns whether this edit contains no changes. */
     public boolean isEmpty() {
         return nodes.isEmpty()
                 && shards.isEmpty()
@@ -112,10 +116,10 @@ public final class CatalogEdit {
     }
 
     /**
-     * The change, from the revision that this was begun with to the next one. Whoever applies it checks what it leads
-     * to.
+     * Returns the delta from the revision on which this edit is based to the next revision. The resulting state is
+     * validated only when the delta is applied.
      *
-     * @param millis the time, in milliseconds since 1970
+     * @param millis the time of the new revision, in milliseconds since 1970
      */
     public CatalogDelta toDelta(long millis) {
         List<CatalogDelta.Entry> entries = new ArrayList<>();

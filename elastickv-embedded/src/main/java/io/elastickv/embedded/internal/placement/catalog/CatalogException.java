@@ -1,31 +1,32 @@
 package io.elastickv.embedded.internal.placement.catalog;
 
 /**
- * The catalog could not be read or changed. Whoever gets it knows nothing of the catalog any more and has to load it.
+ * Thrown when the catalog could not be read or changed. The caller must treat its copy of the catalog as stale and load
+ * the catalog again.
  */
 public final class CatalogException extends Exception {
 
     private static final long serialVersionUID = 1;
 
-    /** What is known of the change. */
+    /** Describes what is known about the outcome of the attempted change. */
     public enum Kind {
-        /** Somebody else has changed the catalog: this one did not happen. */
+        /** The change was not applied, because another writer changed the catalog first. */
         CONFLICT,
-        /** It did not happen: the catalog's group does not answer, or this node does not lead it. */
+        /** The change was not applied, because the catalog's group does not respond or this node is not its leader. */
         UNAVAILABLE,
-        /** It may have happened, or still happen. */
+        /** The change may have been applied, or may still be applied later. */
         UNKNOWN
     }
 
     private final Kind kind;
 
-    /** With a message for people. */
+    /** Creates an exception of the given kind with a human-readable message. */
     public CatalogException(Kind kind, String message) {
         super(message);
         this.kind = kind;
     }
 
-    /** What is known of the change. */
+    /** Returns what is known about the outcome of the attempted change. */
     public Kind kind() {
         return kind;
     }

@@ -4,16 +4,22 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.KeySlot;
 
-/** The keys of the catalog's records, all in one slot: one atomic batch can change any of them. */
+/**
+ * The keys of the catalog's records. All keys hash to the same slot, so that one atomic batch can change any of the
+ * records.
+ */
 public final class CatalogKeys {
 
-    /** What each key begins with: the hash tag. */
+    /** The hash tag with which every key starts. */
     public static final String PREFIX = "{c}";
 
-    /** The record that every change writes, and that is required to be as it was known. */
+    /**
+     * The key of the revision record. Every change rewrites this record, on the condition that the record still has the
+     * value that the writer last read.
+     */
     public static final String REVISION = PREFIX + "revision";
 
-    /** The slot of all keys. */
+    /** The slot to which all keys hash. */
     public static final int SLOT = KeySlot.of(PREFIX.getBytes(UTF_8));
 
     static final String SETTINGS = PREFIX + "settings";
@@ -23,7 +29,7 @@ public final class CatalogKeys {
     static final String SHARD = PREFIX + "shard/";
     static final String OPERATION = PREFIX + "op/";
     static final String PAST = PREFIX + "past/";
-    /** The word in the key is part of the released format. */
+    /** The key prefix of tombstones. The word "grave" is part of the released format and must not change. */
     static final String TOMBSTONE = PREFIX + "grave/";
 
     private CatalogKeys() {}

@@ -4,17 +4,19 @@ import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.ShardStamps;
 
 /**
- * A node that stores data, as the catalog has it. Whether it is heard is not here: that is seen, not decided.
+ * The catalog's record of a node that stores data. The record does not say whether the node is reachable, because the
+ * catalog stores decisions and not observations.
  *
- * @param name its name
- * @param host the host that other nodes use
- * @param port the port that other nodes use
- * @param nodeId the identity of the data directory that it joined with
- * @param zone what fails together with it; empty if nothing is said
- * @param joinedMillis when it joined, in milliseconds since 1970; 0 if the cluster was formed with it. It never changes
- * @param lifecycle what is meant to become of it
- * @param sinceMillis since when {@code lifecycle} is as it is
- * @param refusedMillis when an operation last failed because of it, {@link ShardStamps#NEVER} if never
+ * @param name the node's name
+ * @param host the host at which other nodes connect to the node
+ * @param port the port at which other nodes connect to the node
+ * @param nodeId the identity of the data directory with which the node joined
+ * @param zone the node's failure domain, or an empty string if none is configured
+ * @param joinedMillis the time at which the node joined, in milliseconds since 1970, or 0 for an initial member; the
+ *     value never changes
+ * @param lifecycle whether the node is joining, active or draining
+ * @param sinceMillis the time at which {@code lifecycle} last changed
+ * @param refusedMillis the time at which an operation last failed because of this node, or {@link ShardStamps#NEVER}
  */
 public record CatalogNode(
         String name,
@@ -27,7 +29,7 @@ public record CatalogNode(
         long sinceMillis,
         long refusedMillis) {
 
-    /** A node that the cluster was formed with. */
+    /** Returns the record for an initial member of the cluster. */
     static CatalogNode formed(Member member) {
         return new CatalogNode(
                 member.name(),
@@ -41,7 +43,7 @@ public record CatalogNode(
                 ShardStamps.NEVER);
     }
 
-    /** As a member of the layout. */
+    /** Returns this node as a member of a {@link ClusterLayout}. */
     public Member toMember() {
         return new Member(name, host, port, nodeId, joinedMillis);
     }

@@ -6,34 +6,37 @@ import io.elastickv.embedded.internal.placement.plan.RunningOperation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation that has begun and not ended.
+ * A placement operation that is in progress.
  *
- * @param id its number, which no other operation ever has
- * @param operation what is being done
- * @param reason why, in words and figures
- * @param by who asks for it: the name of a {@link io.elastickv.embedded.internal.placement.plan.Rule}, or
- *     {@link #OPERATOR}
- * @param startedMillis since when, in milliseconds since 1970
- * @param at how far it is
+ * @param id the operation's id, which is never reused
+ * @param operation the change that is being carried out
+ * @param reason the reason for the operation as text for operators, including the relevant measurements
+ * @param by the initiator, which is the name of a {@link io.elastickv.embedded.internal.placement.plan.Rule} or {@link
+ *     #OPERATOR}
+ * @param startedMillis the start time, in milliseconds since 1970
+ * @param at the operation's current step
  */
 public record CatalogOperation(long id, Operation operation, String reason, String by, long startedMillis, At at) {
 
-    /** Who asks for what a person or the application asked for. */
+    /** The initiator of operations that a person or the application requested. */
     public static final String OPERATOR = "operator";
 
-    /** No shard. */
+    /** The value of {@link At#child} when no shard is being created. */
     public static final int NO_SHARD = -1;
 
     /**
-     * How far an operation is, and what it must not forget about the step that it is about to take.
+     * The current step of an operation, together with the data that a placement driver needs to execute or repeat the
+     * step.
      *
-     * @param phase what it does
-     * @param number how many steps were written down before this one
-     * @param sinceMillis since when
-     * @param note why it is there, if that needs telling: for example why it is being undone; empty otherwise
-     * @param child the number of the shard that is being made, {@link #NO_SHARD} if none is
-     * @param epoch the epoch that the step leads to, 0 if it leads to none
-     * @param piece the slots that the new shard gets, or that are being given; null if none are
+     * @param phase the kind of step
+     * @param number the number of steps that were recorded before this step
+     * @param sinceMillis the time at which the step began
+     * @param note an explanation of why the operation reached this step, such as the reason for a rollback; may be
+     *     empty
+     * @param child the id of the shard that is being created, or {@link #NO_SHARD}
+     * @param epoch the epoch that results from the step, or 0 if the step changes no epoch
+     * @param piece the slots that the new shard receives in a split, the current chunk of a merge, or null in other
+     *     steps
      */
     public record At(
             Phase phase,
@@ -44,12 +47,12 @@ public record CatalogOperation(long id, Operation operation, String reason, Stri
             long epoch,
             @Nullable SlotRange piece) {
 
-        /** A first step that needs to remember nothing. */
+        /** Returns the first step of an operation, without any step-specific data. */
         public static At first(Phase phase, long millis) {
             return new At(phase, 0, millis, "", NO_SHARD, 0, null);
         }
 
-        /** The step after this one; it needs to remember nothing. */
+        /** Returns the step that follows this step, without any step-specific data. */
         public At then(Phase next, long millis) {
             return new At(next, number + 1, millis, "", NO_SHARD, 0, null);
         }
@@ -67,17 +70,17 @@ public record CatalogOperation(long id, Operation operation, String reason, Stri
         }
     }
 
-    /** At another step. */
+    /** Returns a copy of this operation at the given step. */
     public CatalogOperation at(At other) {
         return new CatalogOperation(id, operation, reason, by, startedMillis, other);
     }
 
-    /** As the planner sees it. */
+    /** Returns the planner's view of this operation. */
     public RunningOperation toRunning() {
         return new RunningOperation(id, operation, startedMillis);
     }
 
-    /** Ended. */
+    /** Returns the history record for this operation with the given outcome. */
     public PastOperation ended(PastOperation.Outcome outcome, String why, long millis) {
         return new PastOperation(id, operation, reason, by, startedMillis, outcome, why, millis);
     }

@@ -4,13 +4,14 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 
 /**
- * What was decided for the whole cluster and can be changed while it runs.
+ * The cluster-wide settings that can be changed while the cluster is running.
  *
- * @param replicationFactor how many replicas each shard should have, if there are as many nodes
- * @param automation how much is done without an operator
- * @param minShards merges leave at least so many shards: those that the cluster was formed with
- * @param version what all members understand, as {@link ClusterVersion} counts it
- * @param upgradeHeld whether the version stays as it is, although all may understand a later one
+ * @param replicationFactor the number of replicas that each shard should have, provided that there are enough nodes
+ * @param automation the kinds of operation that the planner may start without an operator
+ * @param minShards the number of shards with which the cluster was formed; merges never reduce the count below this
+ *     number
+ * @param version the active {@link ClusterVersion}, which all members support
+ * @param upgradeHeld whether the cluster keeps its version even if all members support a later version
  */
 public record CatalogSettings(
         int replicationFactor, Automation automation, int minShards, int version, boolean upgradeHeld) {
@@ -27,7 +28,7 @@ public record CatalogSettings(
         }
     }
 
-    /** Those of a cluster that has members of the first released version, or may have. */
+    /** Creates settings with the first cluster version, for a cluster that may contain nodes of the first release. */
     public CatalogSettings(int replicationFactor, Automation automation, int minShards) {
         this(replicationFactor, automation, minShards, ClusterVersion.FIRST, false);
     }

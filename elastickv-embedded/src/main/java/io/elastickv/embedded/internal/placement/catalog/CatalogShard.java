@@ -8,14 +8,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard, as the catalog has it. Where its replicas are, and who leads, is not here: its group says that.
+ * The catalog's record of a shard. The record does not list the shard's replicas or its current leader, because the
+ * shard's own Raft group is the authority on both.
  *
- * @param id its number, which no other shard ever has
- * @param epoch the version of its ownership: of two claims to a slot the one with the larger epoch is right
- * @param slots what it owns
- * @param preferredLeader the node that should lead it, null if that is all the same
- * @param stamps when something last happened to it
- * @param relieved its keys that are being relieved
+ * @param id the shard's id, which is never reused
+ * @param epoch the version of the shard's slot ownership; if two shards claim a slot, the claim with the higher epoch
+ *     wins
+ * @param slots the slots that the shard owns
+ * @param preferredLeader the node that should lead the shard, or null if there is no preference
+ * @param stamps the times of the most recent operations on the shard
+ * @param relieved the shard's keys that are under hot-key relief
  */
 public record CatalogShard(
         int id,
@@ -29,7 +31,7 @@ public record CatalogShard(
         relieved = List.copyOf(relieved);
     }
 
-    /** With other slots in another epoch; keys in slots that it does not own any more are not its concern. */
+    /** Returns a copy with the given slots and epoch. The copy omits relieved keys that lie outside the given slots. */
     public CatalogShard owning(SlotRange other, long otherEpoch) {
         List<RelievedKey> kept = new ArrayList<>(relieved);
         kept.removeIf(key -> !other.contains(key.slot()));

@@ -19,21 +19,25 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One revision of the catalog: the nodes, the shards with the slots they own, the operations, the settings. Immutable.
+ * One immutable revision of the catalog. A revision contains the nodes, the shards and their slots, the placement
+ * operations and the settings.
  *
- * <p>It is kept as records in the catalog's group, by {@link CatalogKeys}; each change is one atomic batch that
- * requires the revision it was made from, and is told to the nodes as a {@link CatalogDelta}. Every revision is checked
- * as a whole: each of the 16384 slots is owned by exactly one shard, and all numbers were given out by the counters.
+ * <p>The state is stored in the catalog's Raft group as records under the {@link CatalogKeys}. Each change is one
+ * atomic batch that succeeds only if the catalog is still at the revision on which the change was based. The nodes
+ * receive the change as a {@link CatalogDelta}.
+ *
+ * <p>Every revision is validated as a whole. Exactly one shard must own each of the 16384 slots, and the ids of all
+ * shards and running operations must have been allocated from the catalog's counters.
  */
 public final class CatalogState {
 
-    /** How many operations that have ended are remembered. */
+    /** The maximum number of finished operations that the catalog keeps in its history. */
     public static final int MAX_PAST = 200;
 
     private static final Comparator<PastOperation> BY_END =
             Comparator.comparingLong(PastOperation::endedMillis).thenComparingLong(PastOperation::id);
 
-    /** Before the first revision: nothing is known. */
+    /** The empty state that precedes the first revision. */
     public static final CatalogState EMPTY = new CatalogState(new Draft());
 
     private final long revision;
@@ -47,7 +51,7 @@ public final class CatalogState {
     private final CatalogShard self;
     private final CatalogCodec.Counters counters;
 
-    /** What a revision is made from. */
+    /** The mutable fields from which a revision is built. */
     private static final class Draft {
         CatalogCodec.Revision revision = new CatalogCodec.Revision(0, 0);
         SortedMap<String, CatalogNode> nodes = new TreeMap<>();
@@ -84,7 +88,7 @@ public final class CatalogState {
                 int id = (int) number(key, CatalogKeys.TOMBSTONE);
                 put(key, tombstones, id, value == null ? null : CatalogCodec.tombstone(key, value), Tombstone::shard);
             } else {
-                throw new IllegalArgumentException("the catalog has a record '" + key + "' that is not known");
+                throw new IllegalArgumentException("the catalog contains the unknown record '" + key + "'");
             }
         }
 
@@ -96,7 +100,7 @@ public final class CatalogState {
                 map.put(name, value);
             } else {
                 throw new IllegalArgumentException(
-                        "the catalog's record " + key + " says it is " + nameOf.apply(value));
+                        "the catalog's record " + key + " does not match its key: the content belongs to " + nameOf.apply(value));
             }
         }
 
@@ -104,7 +108,7 @@ public final class CatalogState {
             try {
                 return Long.parseLong(key.substring(prefix.length()));
             } catch (NumberFormatException e) {
-                throw new IllegalArgumentException("the catalog has a record '" + key + "' without a number", e);
+                throw new IllegalArgumentException("the key of the catalog record '" + key + "' does not end in a number", e);
             }
         }
     }
@@ -128,8 +132,8 @@ public final class CatalogState {
     }
 
     /**
-     * The catalog that a cluster begins with, revision 1: a pure function of how it was formed, so that all initial
-     * members have it without agreeing on it.
+     * Returns revision 1, the catalog of a newly formed cluster. The result depends only on the layout, so all initial
+     * members compute the same state without running consensus.
      */
     public static CatalogState initial(ClusterLayout layout) {
         Draft draft = new Draft();
@@ -154,10 +158,11 @@ public final class CatalogState {
     }
 
     /**
-     * The catalog of these records.
+     * Returns the state that the given records describe.
      *
-     * @param records by their keys, with {@link CatalogKeys#PREFIX}; none at all are {@link #EMPTY}
-     * @throws IllegalArgumentException if one is damaged, or they contradict each other; the message says which and how
+     * @param records the records by key, including {@link CatalogKeys#PREFIX}; an empty map yields {@link #EMPTY}
+     * @throws IllegalArgumentException if a record is corrupt or the records contradict each other; the message gives
+     *     the details
      */
     public static CatalogState of(Map<String, byte[]> records) {
         if (records.isEmpty()) {
@@ -172,9 +177,11 @@ public final class CatalogState {
     }
 
     /**
-     * Whether {@code node} was let go after a drain, as far as that is remembered.
+     * Returns whether the history of finished operations shows that {@code node} was released after a drain. The
+     * history is bounded, so an old release may be missing.
      *
-     * @param sinceMillis when it joined: what was before that was another time
+     * @param sinceMillis the time at which the node joined; earlier releases belong to an earlier membership and are
+     *     ignored
      */
     public boolean hasReleased(String node, long sinceMillis) {
         return past.stream()
@@ -184,17 +191,17 @@ public final class CatalogState {
                         && release.node().equals(node));
     }
 
-    /** When the last operation ended that has; 0 if none has. */
+    /** Returns the end time of the most recently finished operation, or 0 if no operation has finished. */
     public long lastEndMillis() {
         return past.isEmpty() ? 0 : past.get(past.size() - 1).endedMillis();
     }
 
-    /** The record of the revision, which is another one in every revision; null if nothing is known. */
+    /** Returns the encoded revision record, which differs in every revision, or null if this state is empty. */
     public byte @Nullable [] revisionRecord() {
         return revision == 0 ? null : CatalogCodec.encode(new CatalogCodec.Revision(revision, millis));
     }
 
-    /** All records, by their keys. */
+    /** Returns all encoded records by key. */
     public SortedMap<String, byte[]> records() {
         SortedMap<String, byte[]> records = new TreeMap<>();
         if (revision > 0) {
@@ -209,24 +216,25 @@ public final class CatalogState {
     }
 
     /**
-     * What changed since an older revision of the same catalog; since {@link #EMPTY} it is everything.
+     * Returns the changes since an older revision of the same catalog. The delta since {@link #EMPTY} contains all
+     * records.
      *
-     * @throws IllegalArgumentException if the other one is not older
+     * @throws IllegalArgumentException if {@code older} is not older than this revision
      */
     public CatalogDelta since(CatalogState older) {
         return CatalogDiff.between(older, this);
     }
 
     /**
-     * The revision that a change leads to.
+     * Returns the revision that results from applying the delta to this revision.
      *
-     * @throws IllegalArgumentException if the change begins at another revision, a record of it is damaged, or what it
-     *     leads to contradicts itself
+     * @throws IllegalArgumentException if the delta is based on a different revision, contains a corrupt record, or
+     *     produces an inconsistent state
      */
     public CatalogState apply(CatalogDelta delta) {
         if (delta.from() != revision) {
             throw new IllegalArgumentException(
-                    "a change of revision " + delta.from() + " of the catalog, which is at " + revision);
+                    "cannot apply a change that is based on revision " + delta.from() + " to revision " + revision + " of the catalog");
         }
         Draft draft = new Draft();
         draft.revision = new CatalogCodec.Revision(revision, millis);
@@ -240,13 +248,13 @@ public final class CatalogState {
         draft.counters = counters;
         delta.entries().forEach(entry -> draft.put(entry.key(), entry.value()));
         if (draft.revision.revision() != delta.to()) {
-            throw new IllegalArgumentException("a change to revision " + delta.to()
-                    + " of the catalog writes that it leads to " + draft.revision.revision());
+            throw new IllegalArgumentException("a catalog change to revision " + delta.to()
+                    + " contains the revision record of revision " + draft.revision.revision());
         }
         return new CatalogState(draft);
     }
 
-    /** To make a change of it. */
+    /** Returns a builder for a change that is based on this revision. */
     public CatalogEdit edit() {
         return new CatalogEdit(this);
     }
@@ -266,7 +274,7 @@ public final class CatalogState {
             }
             if (shard.id() < 0 || shard.id() >= counters.nextShard()) {
                 throw new IllegalArgumentException(
-                        "the catalog has a shard " + shard.id() + ", and the next one is " + counters.nextShard());
+                        "the catalog contains shard " + shard.id() + ", whose id was never allocated; the next shard id is " + counters.nextShard());
             }
             next = shard.slots().last() + 1;
             before = shard;
@@ -277,7 +285,7 @@ public final class CatalogState {
         for (long id : running.keySet()) {
             if (id < 1 || id >= counters.nextOperation()) {
                 throw new IllegalArgumentException(
-                        "the catalog has an operation " + id + ", and the next one is " + counters.nextOperation());
+                        "the catalog contains operation " + id + ", whose id was never allocated; the next operation id is " + counters.nextOperation());
             }
         }
     }
@@ -287,59 +295,66 @@ public final class CatalogState {
                 Catalog.GROUP, 1, new SlotRange(0, KeySlot.COUNT - 1), preferred, ShardStamps.NONE, List.of());
     }
 
-    /** The revision: each change leads to the next one. */
+    /** Returns the revision number, which each change increments by one. */
     public long revision() {
         return revision;
     }
 
-    /** When it was written, in milliseconds since 1970 by the clock of the driver; 0 for the first one. */
+    /**
+     * Returns the time at which this revision was written, in milliseconds since 1970 on the placement driver's clock.
+     * The time of the first revision is 0.
+     */
     public long millis() {
         return millis;
     }
 
-    /** The nodes, by name. */
+    /** Returns the nodes by name. */
     public SortedMap<String, CatalogNode> nodes() {
         return nodes;
     }
 
-    /** The shards, by number. */
+    /** Returns the shards by id. */
     public SortedMap<Integer, CatalogShard> shards() {
         return shards;
     }
 
-    /** The operations that have not ended, by number. */
+    /** Returns the operations in progress by id. */
     public SortedMap<Long, CatalogOperation> running() {
         return running;
     }
 
-    /** The operations that ended last, the latest one last. */
+    /** Returns the most recently finished operations, oldest first. */
     public List<PastOperation> past() {
         return past;
     }
 
-    /** The shards that are no more, as far as replicas of them may be left, by number. */
+    /** Returns the tombstones of merged shards that may still have replicas, by shard id. */
     public SortedMap<Integer, Tombstone> tombstones() {
         return tombstones;
     }
 
-    /** The settings. */
+    /** Returns the cluster-wide settings. */
     public CatalogSettings settings() {
         return settings;
     }
 
-    /** The catalog's own group, as if it were a shard: its preferred leader and its stamps. */
+    /** Returns the preferred leader and the timestamps of the catalog's own group, in the form of a shard record. */
     public CatalogShard self() {
         return self;
     }
 
-    /** The shard, or the catalog's own group, with this number; null if there is none. */
+    /**
+     * Returns the record of the shard or of the catalog's own group with the given id, or null if there is no such
+     * group.
+     */
     public @Nullable CatalogShard group(int id) {
         return id == Catalog.GROUP ? self : shards.get(id);
     }
 
     /**
-     * Those of the groups that are no shards of this catalog, and that no operation of it makes or deletes: what is
-     * left of a merge, or was made by a split that was taken for undone. One that is newer than this catalog is none.
+     * Returns the orphans among the given groups. An orphan is a group that is not a shard in this revision and that no
+     * running operation is creating or deleting. Orphans are left over from merges, or were created by a split that was
+     * recorded as undone. A group whose id was allocated after this revision is not an orphan.
      */
     public Set<Integer> orphans(Set<Integer> groups) {
         Set<Integer> orphans = new TreeSet<>(groups);
@@ -350,14 +365,15 @@ public final class CatalogState {
         return orphans;
     }
 
-    /** The groups that operations work on: no two work on the same one. */
+    /** Returns the groups on which operations are in progress. At most one operation works on a group at a time. */
     public Set<Integer> busyGroups() {
         Set<Integer> busy = new HashSet<>();
         for (CatalogOperation operation : running().values()) {
             busy.addAll(operation.operation().groups());
             if (operation.operation() instanceof Operation.SplitShard split) {
                 busy.add(operation.at().child());
-                // Once it is split, the shard that has the slots is to be handed over.
+                // After the split itself, the operation still has to transfer the leadership of the shard that owns the
+                // requested slots.
                 for (CatalogShard shard : shards.values()) {
                     if (split.childSlots().contains(shard.slots())) {
                         busy.add(shard.id());
@@ -368,12 +384,12 @@ public final class CatalogState {
         return busy;
     }
 
-    /** The number that the next new shard gets. */
+    /** Returns the id that the next new shard will get. */
     public int nextShard() {
         return counters.nextShard();
     }
 
-    /** The number that the next operation gets. */
+    /** Returns the id that the next operation will get. */
     public long nextOperation() {
         return counters.nextOperation();
     }

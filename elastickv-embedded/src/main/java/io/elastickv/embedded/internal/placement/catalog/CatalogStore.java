@@ -1,22 +1,23 @@
 package io.elastickv.embedded.internal.placement.catalog;
 
-/** Loads and changes the catalog in its Raft group. Calls block for a few seconds at most. */
+/** Loads and changes the catalog in its Raft group. Each method blocks for at most a few seconds. */
 public interface CatalogStore {
 
     /**
-     * The catalog as it is now: no change that was acknowledged before the call is missing.
+     * Reads the current catalog. The result includes every change that was acknowledged before the call.
      *
-     * @param known what the caller knows; given back itself if it is that
-     * @return {@link CatalogState#EMPTY} if there is none yet
-     * @throws CatalogException if it cannot be read now
+     * @param known the caller's copy of the catalog, which is returned if it is still current
+     * @return the current state, or {@link CatalogState#EMPTY} if no catalog has been written yet
+     * @throws CatalogException if the catalog cannot be read at the moment
      */
     CatalogState load(CatalogState known) throws CatalogException;
 
     /**
-     * Changes it, if it is still what the caller knows. Of two changes of the same revision at most one happens.
+     * Applies the delta if the catalog is still at the revision of {@code known}. If two changes are based on the same
+     * revision, at most one of them succeeds.
      *
-     * @return what the change leads to
-     * @throws CatalogException if it did not happen, or nobody knows
+     * @return the state after the change
+     * @throws CatalogException if the change was not applied or its outcome is unknown
      */
     CatalogState commit(CatalogState known, CatalogDelta delta) throws CatalogException;
 }

@@ -18,22 +18,30 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as it was formed, and who its members are now. The formation - the initial members and how the shards lay
- * on them - is a pure function of the members' identities and of two numbers, so that all initial members compute the
- * same without agreeing on anything but these. Since then nodes may have joined and left: the {@link Roster} says so as
- * of a revision of the catalog, which is where that is agreed on. Immutable.
+ * An immutable description of how the cluster was formed and of its current members.
  *
- * <p>A member that lost its data directory stands in it with the one that it was formed with, and with the
- * {@link Succession}s since. These only ever become more, and two layouts of one cluster are brought together by having
- * those of both, so that no agreement is needed on them either: what a directory may do is not decided here but by the
- * groups' configurations. The identity of the cluster is that of its formation.
+ * <p>The <em>formation</em> consists of the initial members and the initial placement of the shards. The formation
+ * depends only on the members' identities, the number of shards and the replication factor. The initial members
+ * therefore need to agree only on these inputs. The cluster's identity is derived from the formation. Nodes may join
+ * and leave later. The catalog decides those changes, and the {@link Roster} lists the members as of one catalog
+ * revision.
  *
- * <p>As text, in files and messages (format 1): a first line {@code elastickv-layout 1}, lines {@code shards=},
- * {@code replication=} and {@code member=name host port nodeId}, and a last line {@code crc32c=} with eight hexadecimal
- * digits over all before it. With successions (format 2) the first line is {@code elastickv-layout 2} and lines
- * {@code successor=name since nodeId} follow the members. With a roster (format 3) the first line is
- * {@code elastickv-layout 3}, and a line {@code roster=revision} and lines {@code node=name host port nodeId since}
- * come before the successors.
+ * <p>If a member loses its data directory, the layout keeps the member's original directory and adds a {@link
+ * Succession} for each replacement. Replacements are never removed, and two layouts of the same cluster are merged by
+ * taking the union of their replacements. Replacements therefore need no consensus. This is safe because the
+ * configurations of the Raft groups, and not the layout, decide what a directory may do.
+ *
+ * <p>Files and messages contain the layout as text in one of three formats:
+ *
+ * <ul>
+ * <li>Format 1 starts with the line {@code elastickv-layout 1}. The lines {@code shards=}, {@code replication=} and
+ * {@code member=name host port nodeId} follow. The last line is {@code crc32c=} with the checksum of all preceding text
+ * as eight hexadecimal digits.
+ * <li>Format 2 is used when there are directory replacements. The first line is {@code elastickv-layout 2}, and lines
+ * of the form {@code successor=name since nodeId} follow the members.
+ * <li>Format 3 is used when there is a roster. The first line is {@code elastickv-layout 3}. A line {@code
+ * roster=revision} and lines of the form {@code node=name host port nodeId since} precede the successors.
+ * </ul>
  */
 public final class ClusterLayout {
 
@@ -45,14 +53,14 @@ public final class ClusterLayout {
             .thenComparing(Succession::nodeId);
 
     /**
-     * The nodes that store data.
+     * The nodes that store data, as of one revision of the catalog.
      *
-     * @param revision of the catalog that says so
-     * @param members them, ordered by name
+     * @param revision the catalog revision from which the list was taken
+     * @param members the nodes, ordered by name
      */
     public record Roster(long revision, List<Member> members) {
 
-        /** Sorts them. */
+        /** Sorts the members by name. */
         public Roster {
             members =
                     members.stream().sorted(Comparator.comparing(Member::name)).toList();
@@ -67,11 +75,12 @@ public final class ClusterLayout {
     private final byte[] clusterId;
 
     /**
-     * A layout.
+     * Creates the layout of a newly formed cluster.
      *
-     * @param shards how many shards there are, 1 to 16384
-     * @param replicationFactor how many replicas each shard has, if there are as many members
-     * @throws IllegalArgumentException if there is no member, a name twice, or a number out of range
+     * @param shards the number of shards, from 1 to 16384
+     * @param replicationFactor the number of replicas of each shard, provided that there are enough members
+     * @throws IllegalArgumentException if there are no members, two members have the same name, or a number is out of
+     *     range
      */
     public ClusterLayout(List<Member> members, int shards, int replicationFactor) {
         this(members, shards, replicationFactor, null, List.of());
@@ -111,17 +120,20 @@ public final class ClusterLayout {
         this.clusterId = digest(formation());
     }
 
-    /** The nodes that store data, ordered by name: those of the roster if there is one, the initial ones otherwise. */
+    /**
+     * Returns the nodes that store data, ordered by name. These are the members of the roster, or the initial members
+     * if there is no roster.
+     */
     public List<Member> members() {
         return roster == null ? members : roster.members;
     }
 
-    /** Those that the cluster was formed with, ordered by name. */
+    /** Returns the members with which the cluster was formed, ordered by name. */
     public List<Member> initialMembers() {
         return members;
     }
 
-    /** The one of this name that the cluster was formed with; null if there was none. */
+    /** Returns the initial member with the given name, or null if there is none. */
     public @Nullable Member initialMember(String name) {
         return members.stream()
                 .filter(member -> member.name().equals(name))
@@ -129,17 +141,20 @@ public final class ClusterLayout {
                 .orElse(null);
     }
 
-    /** Who stores data, as far as the catalog is known; null if nobody has joined or left. */
+    /** Returns the latest known roster, or null if no node has joined or left since the cluster was formed. */
     public @Nullable Roster roster() {
         return roster;
     }
 
-    /** The member of this name. */
+    /** Returns the current member with the given name, if there is one. */
     public Optional<Member> member(String name) {
         return members().stream().filter(m -> m.name().equals(name)).findFirst();
     }
 
-    /** With another roster; this one if its revision is not above the present one's, or it says nothing new. */
+    /**
+     * Returns a layout with the given roster. Returns this layout if the given roster is null, is not newer than the
+     * current roster, or lists the same members.
+     */
     public ClusterLayout with(@Nullable Roster other) {
         if (other == null || (roster != null && other.revision <= roster.revision) || other.members.equals(members())) {
             return this;
@@ -147,22 +162,22 @@ public final class ClusterLayout {
         return new ClusterLayout(members, shards, replicationFactor, other, successions);
     }
 
-    /** Whether the other one knows of a later revision of who stores data. */
+    /** Returns whether the other layout has a newer roster than this layout. */
     public boolean isOlderThan(ClusterLayout other) {
         return other.roster != null && (roster == null || roster.revision < other.roster.revision);
     }
 
-    /** The directories that took the place of others: by node, the later ones last. */
+    /** Returns the directory replacements, ordered by node and then from oldest to newest. */
     public List<Succession> successions() {
         return successions;
     }
 
-    /** The identity of the data directory that stands for {@code node} now; null if it is no member. */
+    /** Returns the identity of the current data directory of {@code node}, or null if the node is not a member. */
     public @Nullable String nodeIdOf(String node) {
         Member member = member(node).orElse(null);
         String current = member == null ? null : member.nodeId();
         for (Succession succession : successions) {
-            // Those before it joined are of a former member of the same name.
+            // Replacements from before the member joined belong to a former member with the same name.
             if (member != null && succession.node().equals(node) && succession.since() > member.since()) {
                 current = succession.nodeId();
             }
@@ -170,7 +185,7 @@ public final class ClusterLayout {
         return current;
     }
 
-    /** Whether the directory {@code nodeId} stands for {@code node}, or once did. */
+    /** Returns whether {@code nodeId} identifies the current or a former data directory of {@code node}. */
     public boolean knows(String node, String nodeId) {
         Member known = new Member(node, "", 0, nodeId);
         return isOf(members, known)
@@ -187,11 +202,11 @@ public final class ClusterLayout {
     }
 
     /**
-     * With the directory {@code nodeId} in the place of the one that stood for {@code node}.
+     * Returns a layout in which the directory {@code nodeId} replaces the current directory of {@code node}.
      *
-     * @param millis the time, in milliseconds since 1970
-     * @throws IllegalArgumentException if the node is no member, or the directory is or was that of the node, or has
-     *     the same {@link ReplicaKey} as one that was
+     * @param millis the current time, in milliseconds since 1970
+     * @throws IllegalArgumentException if the node is not a member, or if the directory has the same {@link ReplicaKey}
+     *     as the node's current directory or one of its former directories
      */
     public ClusterLayout succeeded(String node, String nodeId, long millis) {
         Member member =
@@ -207,26 +222,30 @@ public final class ClusterLayout {
             }
         }
         if (taken) {
-            throw new IllegalArgumentException("node " + node + " had a directory " + key + " before");
+            throw new IllegalArgumentException("node " + node + " has already used a data directory with the identity " + key);
         }
         more.add(new Succession(node, since, nodeId));
         return new ClusterLayout(members, shards, replicationFactor, roster, more);
     }
 
     /**
-     * With what the other has of {@link #successions} and the later roster; this one if that is nothing new.
+     * Returns a layout with the {@link #successions} of both layouts and the newer of the two rosters. Returns this
+     * layout if the other layout adds nothing.
      *
-     * @throws IllegalArgumentException if the other is of another cluster
+     * @throws IllegalArgumentException if the other layout belongs to a different cluster
      */
     public ClusterLayout merged(ClusterLayout other) {
         if (!Arrays.equals(clusterId, other.clusterId)) {
             throw new IllegalArgumentException(
-                    "the layout is of cluster " + other.clusterIdText() + ", not of " + clusterIdText());
+                    "cannot merge the layout of cluster " + other.clusterIdText() + " into the layout of cluster " + clusterIdText());
         }
         return with(other.roster).merged(other.successions);
     }
 
-    /** With these successions too, those of orphans left out; this one if none is new. */
+    /**
+     * Returns a layout that also contains the given directory replacements, or this layout if none of them is new.
+     * Replacements for nodes that are neither current nor initial members are ignored.
+     */
     public ClusterLayout merged(List<Succession> others) {
         Map<String, Succession> all = new LinkedHashMap<>();
         for (Succession one : successions) {
@@ -242,27 +261,30 @@ public final class ClusterLayout {
         return merged.successions.equals(successions) ? this : merged;
     }
 
-    /** The number of shards. */
+    /** Returns the number of shards with which the cluster was formed. */
     public int shards() {
         return shards;
     }
 
-    /** The number of replicas wanted for each shard. */
+    /** Returns the replication factor with which the cluster was formed. */
     public int replicationFactor() {
         return replicationFactor;
     }
 
-    /** The identity of the cluster: 16 bytes. */
+    /** Returns the cluster's identity as 16 bytes. */
     public byte[] clusterId() {
         return clusterId.clone();
     }
 
-    /** The identity of the cluster: 32 hexadecimal digits. */
+    /** Returns the cluster's identity as 32 hexadecimal digits. */
     public String clusterIdText() {
         return HexFormat.of().formatHex(clusterId);
     }
 
-    /** The shards: equal runs of slots; replicas on consecutive members, so that first ones spread evenly. */
+    /**
+     * Returns the initial placement of the shards. The shards own slot ranges of equal size. Each shard has its
+     * replicas on consecutive members, and the first member rotates so that the preferred leaders are spread evenly.
+     */
     public List<ShardPlacement> placements() {
         int copies = Math.min(replicationFactor, members.size());
         List<ShardPlacement> placements = new ArrayList<>(shards);
@@ -278,14 +300,14 @@ public final class ClusterLayout {
         return placements;
     }
 
-    /** The shards and the catalog, as the cluster was formed with them. */
+    /** Returns the initial placement of the shards and of the catalog. */
     public List<ShardPlacement> groups() {
         List<ShardPlacement> groups = new ArrayList<>(placements());
         groups.add(Catalog.placement(this));
         return groups;
     }
 
-    /** The layout as text. */
+    /** Returns the text form of this layout, including the checksum. */
     public String toText() {
         String body = body();
         return body + "crc32c=" + crc(body) + "\n";
@@ -320,7 +342,8 @@ public final class ClusterLayout {
     }
 
     /**
-     * What the identity of the cluster comes from; also its text as long as nobody joined, left or lost a directory.
+     * Returns the text from which the cluster's identity is computed. This text is also the body of the layout's text
+     * form until a node joins, leaves or loses its directory.
      */
     private String formation() {
         StringBuilder text = new StringBuilder(HEADER).append('\n');
@@ -336,21 +359,22 @@ public final class ClusterLayout {
     }
 
     /**
-     * Reads what {@link #toText()} gave.
+     * Parses the output of {@link #toText()}.
      *
-     * @throws IllegalArgumentException if the text is damaged or of another version; the message says which
+     * @throws IllegalArgumentException if the text is corrupt or has an unsupported format version; the message names
+     *     the cause
      */
     public static ClusterLayout ofText(String text) {
         int end = text.lastIndexOf("crc32c=");
         if (!text.startsWith("elastickv-layout ") || end < 0) {
-            throw new IllegalArgumentException("not a cluster layout");
+            throw new IllegalArgumentException("the text is not a cluster layout");
         }
         String body = text.substring(0, end);
         List<String> lines = body.lines().toList();
         if (!List.of(HEADER, HEADER_WITH_SUCCESSIONS, HEADER_WITH_ROSTER).contains(lines.get(0))) {
-            throw new IllegalArgumentException("cluster layout of version '" + lines.get(0) + "', this library reads '"
+            throw new IllegalArgumentException("the cluster layout has the format '" + lines.get(0) + "', but this library reads only '"
                     + HEADER + "', '" + HEADER_WITH_SUCCESSIONS + "' and '" + HEADER_WITH_ROSTER
-                    + "': use the version of the library that wrote it");
+                    + "'; use the version of the library that wrote the layout");
         }
         if (!text.substring(end).strip().equals("crc32c=" + crc(body))) {
             throw new IllegalArgumentException("the cluster layout is damaged: its checksum does not match");
@@ -389,7 +413,7 @@ public final class ClusterLayout {
 
     private static void checkFields(String what, String[] fields, int count) {
         if (fields.length != count) {
-            throw new IllegalArgumentException("the cluster layout has " + what + " of " + fields.length + " fields");
+            throw new IllegalArgumentException("the cluster layout has " + what + " line with " + fields.length + " fields instead of " + count);
         }
     }
 

@@ -3,16 +3,16 @@ package io.elastickv.embedded.internal.placement.catalog;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 
 /**
- * An operation that has ended.
+ * A placement operation that has finished.
  *
- * @param id its number
- * @param operation what was to be done
- * @param reason why, in words and figures
- * @param by who asked for it, as in {@link CatalogOperation}
- * @param startedMillis when it began, in milliseconds since 1970
- * @param outcome how it ended
- * @param why why it ended like that, or what is to be told about its success; may be empty
- * @param endedMillis when it ended, in milliseconds since 1970
+ * @param id the operation's id
+ * @param operation the change that was requested
+ * @param reason the reason for the operation as text for operators, including the relevant measurements
+ * @param by the initiator, as in {@link CatalogOperation}
+ * @param startedMillis the start time, in milliseconds since 1970
+ * @param outcome the result of the operation
+ * @param why the reason for the outcome, or details of a successful operation; may be empty
+ * @param endedMillis the end time, in milliseconds since 1970
  */
 public record PastOperation(
         long id,
@@ -28,13 +28,16 @@ public record PastOperation(
         return new PastOperation(id, operation, reason, by, startedMillis, outcome, why, millis);
     }
 
-    /** How an operation ends. */
+    /** The result of an operation. */
     public enum Outcome {
-        /** What was to be done is done. */
+        /** The operation completed successfully. */
         DONE(1),
-        /** Nothing is left of it. */
+        /** The operation was rolled back and had no lasting effect. */
         UNDONE(2),
-        /** It could neither be finished nor undone as a whole; what it left, the planner deals with. */
+        /**
+         * The operation could be neither completed nor fully rolled back. The planner handles the remaining partial
+         * changes.
+         */
         FAILED(3);
 
         private final int code;
@@ -53,7 +56,7 @@ public record PastOperation(
                     return outcome;
                 }
             }
-            throw new IllegalArgumentException("outcome " + code + " of an operation is not known");
+            throw new IllegalArgumentException("unknown operation outcome code " + code);
         }
     }
 }

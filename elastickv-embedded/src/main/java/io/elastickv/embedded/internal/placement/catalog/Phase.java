@@ -1,30 +1,36 @@
 package io.elastickv.embedded.internal.placement.catalog;
 
-/** What an operation is about to do: the persisted step from which any driver can go on. */
+/**
+ * The next step of a placement operation. The step is stored in the catalog, so that any placement driver can continue
+ * the operation.
+ */
 public enum Phase {
-    /** A replica is added: made, caught up as a learner, and made a voter. */
+    /** Creates a replica, lets the replica catch up as a learner, and promotes it to a voter. */
     ADD(1),
-    /** A replica is removed, after its leadership was handed over. */
+    /** Removes a replica. If the replica is the leader, its leadership is transferred first. */
     REMOVE(2),
-    /** What {@link #ADD} may have left is removed: the operation is being undone. */
+    /** Rolls the operation back by removing the replica that {@link #ADD} may have created. */
     TAKE_BACK(3),
-    /** The leadership is handed over. */
+    /** Transfers the leadership. */
     TRANSFER(4),
-    /** The shard is split, in the epoch and with the child that are written down. */
+    /** Splits the shard, using the epoch and the child id that are recorded in the step. */
     SPLIT(5),
-    /** The new shard, or the old one if that has the slots in question, is handed to its leader. */
+    /**
+     * After a split, transfers the leadership of the shard that owns the requested slots to the intended leader. That
+     * shard can be the child or the parent.
+     */
     HAND_OVER(6),
-    /** How much of the right shard is given next is found out. */
+    /** Determines which slots of the right shard form the next merge chunk. */
     MEASURE(7),
-    /** The right shard gives the piece that is written down. From here on a merge can only go forward. */
+    /** Makes the right shard release the recorded merge chunk. From this step on, the merge cannot be rolled back. */
     GIVE(8),
-    /** The left shard takes the piece in. */
+    /** Makes the left shard absorb the merge chunk. */
     ABSORB(9),
-    /** The right shard deletes the piece. */
+    /** Makes the right shard delete its copy of the merge chunk. */
     DROP(10),
-    /** The replicas of a shard that owns nothing any more are deleted. */
+    /** Deletes the replicas of a shard that has no slots left. */
     DELETE(11),
-    /** Only the catalog changes. */
+    /** Changes only the catalog. */
     RECORD(12);
 
     private final int code;
@@ -43,6 +49,6 @@ public enum Phase {
                 return phase;
             }
         }
-        throw new IllegalArgumentException("step " + code + " of an operation is not known");
+        throw new IllegalArgumentException("unknown operation step code " + code);
     }
 }

@@ -3,44 +3,48 @@ package io.elastickv.embedded.internal.placement.catalog;
 import java.util.regex.Pattern;
 
 /**
- * What tells a replica from all others that its node has or had of the same shard; the key of its
- * {@link io.elastickv.embedded.internal.raft.MemberId}. As text: the directory alone for a replica that the cluster was
- * formed with, and with {@code .version} for one added later.
+ * Distinguishes a replica from every other replica of the same shard that its node has or once had. The text form is
+ * the key of the replica's {@link io.elastickv.embedded.internal.raft.MemberId}. The text is {@code directory} for a
+ * replica that was created when the cluster was formed, and {@code directory.version} for a replica that was added
+ * later.
  *
- * <p>A leader adds a member only to a configuration whose version is below the one in the member's key. So a committed
- * configuration of that version or a later one in which the member is missing proves that it is gone for good: were it
- * added after that one, the version before it would not be below the key's.
+ * <p>A leader adds a member only to a configuration whose version is lower than the version in the member's key. Once a
+ * configuration with the key's version or a higher version is committed, the member can therefore never be added. If
+ * such a configuration does not contain the member, the member is permanently removed.
  *
- * @param directory the first eight digits of the identity of the data directory it is in
- * @param version the version of the configuration that it was made for, 0 for the first
+ * @param directory the first eight digits of the identity of the data directory that holds the replica
+ * @param version the version of the configuration for which the replica was created, or 0 for an initial replica
  */
 public record ReplicaKey(String directory, long version) {
 
     private static final int DIGITS = 8;
     private static final Pattern TEXT = Pattern.compile("[0-9A-Za-z]{1,8}(\\.[0-9]{1,18})?");
 
-    /** The key of a replica in the directory {@code nodeId} that the cluster was formed with. */
+    /** Returns the key of an initial replica in the data directory {@code nodeId}. */
     public static ReplicaKey initial(String nodeId) {
         return new ReplicaKey(directoryOf(nodeId), 0);
     }
 
-    /** The key of a replica in the directory {@code nodeId} that a configuration of {@code version} adds. */
+    /**
+     * Returns the key of a replica in the data directory {@code nodeId} that is added by the configuration with the
+     * given version.
+     */
     public static ReplicaKey added(String nodeId, long version) {
         if (version < 1) {
-            throw new IllegalArgumentException("version " + version + " adds no replica");
+            throw new IllegalArgumentException("the configuration version of an added replica must be at least 1, but is " + version);
         }
         return new ReplicaKey(directoryOf(nodeId), version);
     }
 
-    /** What stands for the directory {@code nodeId} in keys. */
+    /** Returns the abbreviation of the directory identity {@code nodeId} that keys contain. */
     public static String directoryOf(String nodeId) {
         return nodeId.length() <= DIGITS ? nodeId : nodeId.substring(0, DIGITS);
     }
 
     /**
-     * Reads what {@link #text()} gave.
+     * Parses the output of {@link #text()}.
      *
-     * @throws IllegalArgumentException if it is something else
+     * @throws IllegalArgumentException if the text is not a valid replica key
      */
     public static ReplicaKey parse(String text) {
         if (!TEXT.matcher(text).matches()) {
@@ -52,17 +56,17 @@ public record ReplicaKey(String directory, long version) {
                 : new ReplicaKey(text.substring(0, dot), Long.parseLong(text.substring(dot + 1)));
     }
 
-    /** Whether the cluster was formed with it. */
+    /** Returns whether the replica was created when the cluster was formed. */
     public boolean isInitial() {
         return version == 0;
     }
 
-    /** Whether it is in the directory {@code nodeId}. */
+    /** Returns whether the replica is in the data directory {@code nodeId}. */
     public boolean isIn(String nodeId) {
         return directory.equals(directoryOf(nodeId));
     }
 
-    /** As text. */
+    /** Returns the text form of this key. */
     public String text() {
         return version == 0 ? directory : directory + "." + version;
     }

@@ -4,16 +4,16 @@ import io.elastickv.api.SlotRange;
 import java.util.List;
 
 /**
- * Where a shard lives.
+ * The slots of a shard and the nodes that hold its replicas.
  *
- * @param id its number
- * @param epoch the version of its ownership and membership
- * @param slots what it owns
- * @param replicas the names of the nodes with a replica; the first is the preferred leader
+ * @param id the shard's id
+ * @param epoch the version of the shard's slot ownership and membership
+ * @param slots the slots that the shard owns
+ * @param replicas the names of the nodes that hold a replica, starting with the preferred leader
  */
 public record ShardPlacement(int id, long epoch, List<SlotRange> slots, List<String> replicas) {
 
-    /** The node that should lead, so that leaders are spread evenly. */
+    /** Returns the node that should lead the shard. The preferred leaders are spread evenly over the nodes. */
     public String preferredLeader() {
         return replicas.get(0);
     }

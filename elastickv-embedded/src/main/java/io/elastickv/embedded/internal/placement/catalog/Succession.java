@@ -1,12 +1,13 @@
 package io.elastickv.embedded.internal.placement.catalog;
 
 /**
- * A data directory that took the place of another one of the same node, because that one was lost.
+ * Records that a new data directory has replaced a node's lost directory.
  *
  * @param node the node's name
- * @param since orders the directories of a node: the later one stands for it. At least one more than that of the
- *     directory it follows, and otherwise about the time of its recognition in milliseconds since 1970, so that a
- *     directory of which only some members had heard before it was lost as well does not outlive its successor
- * @param nodeId the identity of the directory
+ * @param since orders the directories of a node; the directory with the highest value is the current one. The value is
+ *     approximately the time at which the replacement was recognized, in milliseconds since 1970, and is always higher
+ *     than the value of the preceding directory. Using the time ensures that a new directory also supersedes a lost
+ *     directory that only some members knew about.
+ * @param nodeId the identity of the new directory
  */
 public record Succession(String node, long since, String nodeId) {}

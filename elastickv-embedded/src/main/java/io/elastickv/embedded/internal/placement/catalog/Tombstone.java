@@ -3,11 +3,11 @@ package io.elastickv.embedded.internal.placement.catalog;
 import java.util.List;
 
 /**
- * A shard that is no more because all its slots were merged into another one. A node that has a replica of it may
- * delete it.
+ * Records that a shard has ceased to exist because all its slots were merged into another shard. A node that still has
+ * a replica of the shard may delete that replica.
  *
- * @param shard the shard's number, which no other one ever has
- * @param nodes the nodes that may have a replica of it left
+ * @param shard the shard's id, which is never reused
+ * @param nodes the nodes that may still have a replica of the shard
  */
 public record Tombstone(int shard, List<String> nodes) {
 

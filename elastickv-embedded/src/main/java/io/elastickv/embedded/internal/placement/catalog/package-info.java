@@ -1,6 +1,7 @@
 /**
- * Which nodes and shards there are, and what is being done to them. {@code ClusterLayout} says how a cluster was
- * formed. From then on a {@code CatalogState} does, which a Raft group of its own keeps.
+ * The cluster's metadata, which lists the nodes, the shards and the placement operations. {@code ClusterLayout}
+ * describes how the cluster was formed. {@code CatalogState} describes the current state and is stored in a dedicated
+ * Raft group, the catalog.
  */
 @NullMarked
 package io.elastickv.embedded.internal.placement.catalog;
