@@ -6,69 +6,86 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes that the driver can ask of shards and nodes. Each is done again without harm, by this or another node,
- * and blocks for at most about a second; what has begun then goes on and is asked for again. What was not answered may
- * happen at any later time: a broken connection may deliver it minutes later, and the log may hold it for as long. What
- * must not happen any more is {@link #fence fenced off}. Thread-safe.
+ * The requests that the placement driver can send to shards and nodes. Implementations are thread-safe.
+ *
+ * <p>Every request is idempotent, so the same node or another node may repeat it. A method blocks for at most about one
+ * second. Work that has started by then continues in the background, and the driver repeats the request to learn the
+ * result.
+ *
+ * <p>An unanswered request may take effect at any later time, because a broken connection or the shard's log can delay
+ * the request for minutes. The driver must {@link #fence} a request that is no longer allowed to take effect.
  */
 public interface Actions {
 
-    /** Adds a replica: as a learner that catches up and then votes. Done once it votes. */
+    /**
+     * Adds a replica as a learner, and promotes the learner to a voter once it has caught up. The answer is "done" when
+     * the replica is a voter.
+     */
     Answer addReplica(int shard, String node);
 
-    /** Removes a replica, voter or learner. Done once there is none on the node. */
+    /** Removes a voter or a learner. The answer is "done" when the node has no replica of the shard. */
     Answer removeReplica(int shard, String node);
 
-    /** Hands the leadership over. Done once the node leads. */
+    /** Transfers the shard's leadership to the node. The answer is "done" when the node is the leader. */
     Answer transfer(int shard, String node);
 
     /**
-     * Splits a shard by an entry of its log: the slots from {@code firstSlot} on go to a new shard on the same nodes.
+     * Splits a shard by appending an entry to its log. The slots from {@code firstSlot} onwards move to a new shard on
+     * the same nodes.
      *
-     * @param expectedEpoch the parent's epoch, or the entry does nothing
-     * @param epoch the parent's epoch afterwards
+     * @param expectedEpoch the epoch that the parent must have; the entry has no effect in any other epoch
+     * @param epoch the parent's epoch after the split
      */
     Answer split(int parent, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch);
 
-    /** What a shard owns, after all that was done to it before the call; null if it does not answer. */
+    /**
+     * Returns the slots that the shard owns, or null if the shard does not respond. The result reflects all changes
+     * that completed before the call.
+     */
     @Nullable
     Ownership ownership(int shard);
 
-    /** How many of a shard's slots from {@code first} on are given away at a time. */
+    /**
+     * Determines the next merge chunk, which is the range of slots from {@code first} onwards that the shard can
+     * release in one step.
+     */
     Measure measure(int shard, int first);
 
     /**
-     * The answer to {@link #measure}.
+     * The result of {@link #measure}.
      *
-     * @param answer done if it is known
-     * @param last the last slot of the piece
+     * @param answer "done" if the chunk has been determined
+     * @param last the last slot of the chunk
      */
     record Measure(Answer answer, int last) {}
 
     /**
-     * Makes a shard give away a piece of its slots. It keeps their data, and serves them no more.
+     * Makes a shard release a merge chunk to the shard {@code to}. The releasing shard stops serving the chunk's slots
+     * but keeps their data.
      *
-     * @param expectedEpoch its epoch, or nothing happens
-     * @param epoch its epoch afterwards
+     * @param expectedEpoch the epoch that the shard must have; the request has no effect in any other epoch
+     * @param epoch the shard's epoch after the release
      */
     Answer give(int shard, long expectedEpoch, long epoch, SlotRange piece, int to);
 
     /**
-     * Takes in the piece that {@code from} gave away in {@code epoch}, which is the epoch of {@code shard} afterwards.
+     * Makes {@code shard} absorb the merge chunk that the shard {@code from} released in {@code epoch}. Afterwards,
+     * {@code shard} has that epoch too.
      */
     Answer absorb(int shard, int from, long epoch, SlotRange piece);
 
-    /** Deletes the data of the piece that was given away in {@code epoch}. */
+    /** Deletes the data of the merge chunk that the shard released in {@code epoch}. */
     Answer drop(int shard, long epoch);
 
     /**
-     * Sees to it that no {@link #split} and no {@link #give} that expects {@code expectedEpoch} happens to a shard any
-     * more. Done if the shard has another epoch than that one, be it because one of them has happened.
+     * Prevents every pending {@link #split} or {@link #give} that expects {@code expectedEpoch} from taking effect on
+     * the shard. The answer is "done" when the shard has a different epoch, which is also the case if the split or the
+     * release has already taken effect.
      *
-     * @param epoch its epoch afterwards if none has; it owns what it owned
+     * @param epoch the shard's new epoch if no such request has taken effect; the shard's slots stay the same
      */
     Answer fence(int shard, long expectedEpoch, long epoch);
 
-    /** Deletes the replicas of a shard that owns nothing any more, on these nodes, for good. */
+    /** Permanently deletes, on the given nodes, the replicas of a shard that has no slots left. */
     Answer removeShard(int shard, List<String> nodes);
 }

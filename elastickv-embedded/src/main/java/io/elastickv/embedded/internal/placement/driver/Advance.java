@@ -8,13 +8,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a step led to: the next step, the end, or nothing yet. The change of the catalog is durable before the next step
- * is taken.
+ * The result of executing a step. The operation moves to another step, finishes, or stays at its current step. The
+ * resulting catalog change is made durable before the next step is executed.
  *
- * @param next the next step, with the numbers that it needs; null if there is none or the operation stays where it is
- * @param outcome how the operation ends; null if it does not
- * @param why why it ends
- * @param change what else changes in the catalog
+ * @param next creates the next step and allocates the ids that the step needs; null if the operation finishes or stays
+ *     at its current step
+ * @param outcome the operation's outcome, or null if the operation does not finish
+ * @param why the reason for the outcome
+ * @param change applies additional changes to the catalog
  */
 record Advance(
         @Nullable Function<CatalogEdit, CatalogOperation.At> next,
@@ -22,7 +23,7 @@ record Advance(
         String why,
         Consumer<CatalogEdit> change) {
 
-    /** Nothing yet. */
+    /** The result for an operation that stays at its current step. */
     static final Advance STAY = new Advance(null, null, "", edit -> {});
 
     static Advance to(CatalogOperation.At next) {

@@ -20,10 +20,11 @@ final class Attempt {
     private boolean stallTold;
 
     /**
-     * Of a step that is now tried for the first time by this driver.
+     * Creates the state for a step that this driver is about to try for the first time.
      *
      * @param number the step's number
-     * @param fresh whether nobody can have tried it before; what another driver has asked for may still happen
+     * @param fresh true if no other driver can have tried the step; otherwise, another driver's request may still take
+     *     effect
      */
     Attempt(int number, boolean fresh, long now) {
         this.number = number;
@@ -35,17 +36,17 @@ final class Attempt {
         return number;
     }
 
-    /** How far it is. */
+    /** Returns the most recent description of the step's progress. */
     String text() {
         return text;
     }
 
-    /** Remembers an answer, and gives it back. */
+    /** Records an answer and returns the same answer. */
     Answer heard(Answer answer, long now) {
         if (answer.state() == Answer.State.NO_LEADER) {
             unansweredMillis = now;
         } else if (texts.size() < MAX_TEXTS && texts.add(answer.text())) {
-            // Two hindrances that take turns are no progress.
+            // Only a text that has not been seen before counts as progress, so that two alternating obstacles do not.
             progressMillis = now;
         }
         if (!answer.text().isEmpty()) {
@@ -54,19 +55,19 @@ final class Attempt {
         return answer;
     }
 
-    /** Whether nothing that was asked for can still happen. */
+    /** Returns whether enough time has passed to assume that no unanswered request will still take effect. */
     boolean hasSettled(Scene scene) {
         return scene.now() - unansweredMillis >= scene.settings().settleMillis();
     }
 
-    /** Whether nobody was told yet that there is no progress. */
+    /** Returns true on the first call only, so that a stalled step is reported once. */
     boolean isFirstStall() {
         boolean first = !stallTold;
         stallTold = true;
         return first;
     }
 
-    /** Whether there was no progress for so long. */
+    /** Returns whether the step has made no progress for at least {@code limitMillis}. */
     boolean hasStalled(long limitMillis, long now) {
         return now - progressMillis >= limitMillis;
     }

@@ -3,18 +3,21 @@ package io.elastickv.embedded.internal.placement.driver;
 import io.elastickv.embedded.internal.placement.plan.PlanSettings;
 
 /**
- * What the driver goes by. Times are in milliseconds.
+ * The settings of the placement driver. Times are in milliseconds.
  *
- * @param planning what the planner goes by; what {@code CatalogSettings} say replaces what it says
- * @param planMillis how often is planned
- * @param stallMillis how long an operation may be without progress before it is given up
- * @param halfDoneMillis the same, from the beginning of its step, for one that is half done: as long as it takes to
- *     start nodes again. Its shards are kept from anything else for as long
- * @param transferMillis the same for handing a leadership over, which takes a second or never happens
- * @param settleMillis how long after an unanswered change of replicas its effect may still come: none is taken for
- *     undone before; splits and merges are fenced off instead
- * @param strayMillis how often groups are looked for that the catalog does not know
- * @param passes how many steps an operation takes in a round at most
+ * @param planning the planner's settings; the values in {@code CatalogSettings} override the corresponding values here
+ * @param planMillis the interval between planning passes
+ * @param stallMillis the time without progress after which an operation is aborted
+ * @param halfDoneMillis the time for which a partially completed operation is not aborted, measured from the start of
+ *     its current step. The time should be long enough to restart nodes. No other operation can use the affected shards
+ *     during this time.
+ * @param transferMillis the time without progress after which a leadership transfer is aborted; a transfer either
+ *     succeeds within about a second or not at all
+ * @param settleMillis the time for which an unanswered replica change is assumed to be able to take effect. The change
+ *     is not recorded as undone before this time has passed. Splits and merges are fenced instead.
+ * @param strayMillis the interval between searches for groups that are not in the catalog
+ * @param passes the maximum number of consecutive steps that an operation executes before the driver turns to other
+ *     work
  */
 public record DriverSettings(
         PlanSettings planning,
@@ -26,11 +29,11 @@ public record DriverSettings(
         long strayMillis,
         int passes) {
 
-    /** What is used unless something else is said. */
+    /** The default settings. */
     public static final DriverSettings DEFAULT =
             new DriverSettings(PlanSettings.DEFAULT, 1_000, 30_000, 120_000, 10_000, 5_000, 10_000, 8);
 
-    /** With another base for the planner. */
+    /** Returns a copy with the given planner settings. */
     public DriverSettings with(PlanSettings other) {
         return new DriverSettings(
                 other, planMillis, stallMillis, halfDoneMillis, transferMillis, settleMillis, strayMillis, passes);

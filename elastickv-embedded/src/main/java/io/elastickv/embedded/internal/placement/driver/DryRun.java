@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What would be done now, and what is being done.
+ * The operations that the driver would start at this moment, together with the operations in progress.
  *
  * @param shards the plan for the shards
  * @param catalog the plan for the catalog's own group
- * @param running the operations that have not ended
- * @param progress by their numbers, how far those are that say so
+ * @param running the operations in progress
+ * @param progress the progress descriptions by operation id, for the operations that report progress
  */
 public record DryRun(Plan shards, Plan catalog, List<CatalogOperation> running, Map<Long, String> progress) {
 
@@ -20,7 +20,7 @@ public record DryRun(Plan shards, Plan catalog, List<CatalogOperation> running, 
         progress = Map.copyOf(progress);
     }
 
-    /** As text, a line for each operation and each thing that is left. */
+    /** Returns a report with one line for each operation and for each problem that the plan leaves unresolved. */
     public String describe() {
         StringBuilder text = new StringBuilder(shards.describe());
         catalog.operations()

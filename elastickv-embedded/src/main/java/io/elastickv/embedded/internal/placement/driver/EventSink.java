@@ -4,18 +4,21 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation;
 
 /**
- * Receives the driver's decisions. Called on the driver's thread, after the decision is durable; must not block or
- * throw.
+ * Receives the placement driver's decisions. The methods are called on the driver's thread after the decision is
+ * durable, and must not block or throw.
  */
 public interface EventSink {
 
-    /** An operation has begun. */
+    /** Reports that an operation has started. */
     void began(CatalogOperation operation);
 
-    /** It has ended. */
+    /** Reports that an operation has finished. */
     void ended(PastOperation operation);
 
-    /** Something else was decided, in a sentence: about a node or a setting. */
+    /**
+     * Reports a decision that is not an operation, such as a change to a node or a setting. The argument is a sentence
+     * for operators.
+     */
     void decided(String what);
 
     /** Reports a lasting problem that needs an operator. The driver limits how often it repeats a warning. */

@@ -12,10 +12,14 @@ import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import java.util.List;
 
 /**
- * Moves the slots of the right shard into the left one, a piece at a time from the boundary on: the right one gives the
- * piece away, the left one takes it in, the right one deletes it. Between pieces both shards are whole and it may stop.
- * From the moment a piece may have been given it only goes forward: the piece is served by nobody until it is taken in.
- * A right shard that owns nothing leaves the catalog, and then its replicas are deleted.
+ * The steps of a merge, which moves all slots of the right shard into the left shard.
+ *
+ * <p>The slots move one chunk at a time, starting at the boundary between the shards. For each chunk, the right shard
+ * releases the slots, the left shard absorbs them, and the right shard deletes its copy. Between chunks, both shards
+ * are consistent and the merge can be aborted. Once a chunk may have been released, the chunk must be completed,
+ * because no shard serves its slots until the left shard has absorbed them.
+ *
+ * <p>When the right shard has no slots left, the shard is removed from the catalog and its replicas are then deleted.
  */
 final class MergeSteps implements Steps {
 
@@ -52,11 +56,12 @@ final class MergeSteps implements Steps {
                         right == null ? null : Steps.fence(right, operation.at().epoch(), scene);
                 yield whole == null ? Advance.STAY : givenUp(operation, merge, whole, scene, why);
             }
-            // What was given has to be taken in, and what was taken in has to be deleted: nobody else would.
+            // A released chunk must be absorbed, and an absorbed chunk must be deleted. No other operation would finish
+            // this work, so the merge cannot be aborted here.
             case ABSORB, DROP -> Advance.STAY;
             default ->
                 Advance.done(
-                        "its slots are merged, but not all replicas of shard " + merge.right() + " are deleted yet: "
+                        "all slots are merged, but some replicas of shard " + merge.right() + " have not been deleted yet: "
                                 + why,
                         edit -> merged(edit, merge, scene));
         };
@@ -71,7 +76,7 @@ final class MergeSteps implements Steps {
     private Advance givenUp(CatalogOperation operation, Operation.MergeShards merge, Scene scene, String why) {
         return isHalfDone(operation)
                 ? Advance.failed(
-                        "some slots are merged, the others stay: " + why, edit -> stampBoth(edit, merge, scene.now()))
+                        "only some slots are merged, and the remaining slots stay in the right shard: " + why, edit -> stampBoth(edit, merge, scene.now()))
                 : Advance.undone(why, edit -> stampBoth(edit, merge, scene.now()));
     }
 
@@ -99,12 +104,13 @@ final class MergeSteps implements Steps {
         }
         Ownership.Given given = owned.given();
         if (given != null && given.epoch() <= right.epoch()) {
-            // What a merge that was given up has left: by the catalog its slots were taken in.
+            // An aborted merge left this chunk behind. The catalog shows that the chunk was absorbed, so its data can
+            // be deleted.
             attempt.heard(scene.actions().drop(right.id(), given.epoch()), scene.now());
             return Advance.STAY;
         }
         if (given != null) {
-            // By a driver that has taken over: it has to be taken in.
+            // Another driver has released a chunk in the meantime, and the chunk must be absorbed.
             boolean fits = given.to() == left.id()
                     && given.slots().first() == right.slots().first();
             return fits
@@ -166,9 +172,9 @@ final class MergeSteps implements Steps {
             edit.put(taking);
             if (isLast) {
                 edit.removeShard(right.id());
-                // Any node may have a replica of it left, such as one that was removed from it and has not heard of
-                // that:
-                // once the shard is deleted there is nobody to tell it.
+                // The tombstone lists all nodes, because any node may still have a replica. For example, a replica may
+                // have been removed from the group without being notified. After the shard is deleted, no leader is
+                // left to notify that replica.
                 edit.put(new Tombstone(
                         right.id(), List.copyOf(scene.catalog().nodes().keySet())));
             } else {
@@ -179,8 +185,9 @@ final class MergeSteps implements Steps {
     }
 
     /**
-     * Whether it was taken in although nobody said so. The right shard, which would be asked again, may be beyond reach
-     * then: if the piece was its last one, nothing is routed to it any more.
+     * Returns whether the left shard has absorbed the chunk even though no answer confirmed it. Repeating the request
+     * may be impossible, because the request goes to the right shard, and nothing is routed to the right shard after
+     * its last chunk has moved.
      */
     private static boolean hasTakenIn(CatalogShard left, long epoch, SlotRange piece, Scene scene) {
         Ownership owned = scene.actions().ownership(left.id());
@@ -198,7 +205,7 @@ final class MergeSteps implements Steps {
                         .isDone()) {
             return Advance.STAY;
         }
-        // Nothing has to be dropped from what is deleted as a whole.
+        // The last chunk does not have to be deleted separately, because the whole shard is deleted next.
         return Advance.to(at.then(empty ? Phase.DELETE : Phase.MEASURE, scene.now()));
     }
 
@@ -211,7 +218,7 @@ final class MergeSteps implements Steps {
                         .isDone()) {
             return Advance.STAY;
         }
-        // Those that are away do it when they are back.
+        // Nodes that are down stay in the tombstone and delete their replicas when they return.
         List<String> left = all.stream().filter(node -> !up.contains(node)).toList();
         return Advance.done("", edit -> {
             edit.put(new Tombstone(merge.right(), left));
@@ -229,7 +236,7 @@ final class MergeSteps implements Steps {
     private static SlotRange piece(CatalogOperation.At at) {
         SlotRange piece = at.piece();
         if (piece == null) {
-            throw new IllegalStateException("a piece is given without slots: " + at);
+            throw new IllegalStateException("the merge step has no slot range: " + at);
         }
         return piece;
     }

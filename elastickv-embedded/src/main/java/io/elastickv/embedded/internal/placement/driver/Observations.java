@@ -4,27 +4,33 @@ import io.elastickv.embedded.internal.placement.plan.Loads;
 import java.util.Map;
 import java.util.Set;
 
-/** The driver's view of the running cluster, which may lag. Thread-safe; nothing blocks. */
+/**
+ * The placement driver's view of the running cluster. The view may be out of date. Implementations are thread-safe and
+ * never block.
+ */
 public interface Observations {
 
     /**
-     * The replicas of all groups that are known of, those of {@code Catalog.GROUP} and of groups the catalog does not
-     * know included.
+     * Returns the replicas of all known groups by group id. The result includes {@code Catalog.GROUP} and groups that
+     * are not in the catalog.
      */
     Map<Integer, ReplicaSet> members();
 
-    /** What a new replica of a shard has to fetch, in bytes; 0 for a shard that is missing. */
+    /**
+     * Returns the number of bytes that a new replica of each shard has to fetch, by shard id. A shard without an entry
+     * counts as empty.
+     */
     Map<Integer, Long> sizes();
 
-    /** The nodes that store data, by name; one that is missing was never heard. */
+    /** Returns the nodes that store data, by name. A node has no entry if no message has ever been received from it. */
     Map<String, ObservedNode> nodes();
 
     /**
-     * What all of these nodes understand, as {@link io.elastickv.embedded.internal.common.ClusterVersion} counts it;
-     * the first one as long as one of them is not heard.
+     * Returns the highest {@link io.elastickv.embedded.internal.common.ClusterVersion} that all the given nodes
+     * support. Returns the first version while any of the nodes is unreachable.
      */
     int versionOf(Set<String> nodes);
 
-    /** The loads. */
+    /** Returns the measured load of the nodes and shards. */
     Loads loads();
 }

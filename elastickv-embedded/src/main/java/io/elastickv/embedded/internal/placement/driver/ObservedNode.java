@@ -3,13 +3,13 @@ package io.elastickv.embedded.internal.placement.driver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is seen of a node that stores data.
+ * The observed state of a node that stores data.
  *
- * @param up whether it is heard
- * @param sinceMillis since when it is, or is not, in milliseconds since 1970
- * @param zone the zone that it says it is in
- * @param freeBytes how much more it can store, {@link Long#MAX_VALUE} if unknown
- * @param moved where it is now; null unless it is heard, and has moved
+ * @param up whether the node is reachable
+ * @param sinceMillis the time at which {@code up} last changed, in milliseconds since 1970
+ * @param zone the zone that the node reports
+ * @param freeBytes the number of additional bytes that the node can store, or {@link Long#MAX_VALUE} if unknown
+ * @param moved the node's new address if the node is reachable and its address has changed, otherwise null
  */
 public record ObservedNode(
         boolean up,
@@ -18,6 +18,6 @@ public record ObservedNode(
         long freeBytes,
         @Nullable Address moved) {
 
-    /** Where other nodes reach a node. */
+    /** The address at which other nodes connect to a node. */
     public record Address(String host, int port) {}
 }

@@ -30,9 +30,10 @@ final class OperationChecks {
     }
 
     /**
-     * Lets an operation begin, and keeps what it works on from others.
+     * Checks that the operation may start, and reserves its groups so that this object admits no other operation on
+     * them.
      *
-     * @throws RefusedException if it may not begin now
+     * @throws RefusedException if the operation may not start at the moment
      */
     void admit(Operation operation) throws RefusedException {
         if (operation instanceof Operation.ReleaseNode release) {
@@ -48,11 +49,11 @@ final class OperationChecks {
         } else if (operation instanceof Operation.RelieveKey relieve) {
             require(
                     shard.slots().contains(relieve.slot()),
-                    "slot " + relieve.slot() + " is not one of " + name(shard.id()));
+                    "slot " + relieve.slot() + " does not belong to " + name(shard.id()));
         } else if (operation instanceof Operation.EndRelief end) {
             require(
                     shard.relieved().contains(new RelievedKey(end.slot(), end.key())),
-                    "that key of " + name(shard.id()) + " is not being relieved");
+                    "the key in " + name(shard.id()) + " is not under hot-key relief");
         } else {
             replicas(shard, operation);
         }
@@ -72,7 +73,7 @@ final class OperationChecks {
         if (shard == null) {
             throw new RefusedException("there is no shard " + id);
         }
-        require(shard.epoch() == epoch, name(id) + " is in epoch " + shard.epoch() + ", not in " + epoch + " any more");
+        require(shard.epoch() == epoch, name(id) + " has changed since the operation was planned: its epoch is " + shard.epoch() + " instead of " + epoch);
         if (busy.contains(id)) {
             throw RefusedException.forNow(name(id) + " is busy: " + doing(id));
         }
@@ -85,14 +86,14 @@ final class OperationChecks {
                 return running.getValue().operation().description() + " (operation " + running.getKey() + ")";
             }
         }
-        return "an operation is about to begin with it";
+        return "another operation is about to start on it";
     }
 
     private void replicas(CatalogShard shard, Operation operation) throws RefusedException {
         int id = shard.id();
         ReplicaSet known = scene.members().get(id);
         if (known == null) {
-            throw RefusedException.forNow("it is not known yet where " + name(id) + " has replicas");
+            throw RefusedException.forNow("the replicas of " + name(id) + " are not known yet; try again shortly");
         }
         if (operation instanceof Operation.OfReplicas change) {
             String removes = change.removes();
@@ -101,13 +102,13 @@ final class OperationChecks {
             if (adds != null) {
                 target(id, adds);
             } else {
-                require(known.replicas().size() > 1, name(id) + " has no other replica");
+                require(known.replicas().size() > 1, name(id) + " has no other replica; add a replica before removing this one");
             }
         } else if (operation instanceof Operation.TransferLeader transfer) {
             ReplicaState replica = scene.replica(id, transfer.to());
             require(
                     replica != null && replica.voter(),
-                    name(id) + " has no replica on " + transfer.to() + " that could lead it");
+                    name(id) + " has no replica on " + transfer.to() + " that can become the leader");
         }
     }
 
@@ -115,32 +116,32 @@ final class OperationChecks {
         CatalogNode known = catalog.nodes().get(node);
         require(known != null, "there is no node " + node + " that stores data");
         if (known != null && known.lifecycle() == NodeState.Lifecycle.JOINING) {
-            throw RefusedException.forNow("node " + node + " has only just joined");
+            throw RefusedException.forNow("node " + node + " is still joining; try again shortly");
         }
-        require(known == null || known.lifecycle() == NodeState.Lifecycle.ACTIVE, "node " + node + " is to leave");
+        require(known == null || known.lifecycle() == NodeState.Lifecycle.ACTIVE, "node " + node + " is draining and accepts no new replicas");
         if (!scene.isUp(node)) {
             throw RefusedException.forNow("node " + node + " does not answer");
         }
         ReplicaState replica = scene.replica(id, node);
-        require(replica == null || !replica.voter(), name(id) + " has a replica on " + node + " already");
+        require(replica == null || !replica.voter(), name(id) + " already has a replica on " + node);
     }
 
     private static void split(CatalogShard shard, Operation.SplitShard split) throws RefusedException {
-        require(shard.id() != Catalog.GROUP, "the catalog is never split");
-        require(split.childSlots().size() == 1, "a new shard gets one run of slots, not " + split.childSlots());
+        require(shard.id() != Catalog.GROUP, "the catalog cannot be split");
+        require(split.childSlots().size() == 1, "a new shard must get one contiguous range of slots, but the request lists " + split.childSlots());
         SlotRange run = split.childSlots().get(0);
         require(
                 shard.slots().contains(run.first())
                         && shard.slots().contains(run.last())
                         && SplitSteps.cut(shard.slots(), run) >= 0,
-                name(shard.id()) + " owns " + Descriptions.slots(shard.slots()) + ": " + Descriptions.slots(run)
-                        + " must be some of them, and not all");
+                name(shard.id()) + " owns " + Descriptions.slots(shard.slots()) + ", and " + Descriptions.slots(run)
+                        + " cannot be split off; choose some of the shard's slots, but not all");
     }
 
     private static void merge(CatalogShard left, CatalogShard right) throws RefusedException {
         require(
                 left.slots().last() + 1 == right.slots().first(),
-                name(right.id()) + " owns " + Descriptions.slots(right.slots()) + ", which do not follow those of "
+                name(right.id()) + " owns " + Descriptions.slots(right.slots()) + ", which do not directly follow the slots of "
                         + name(left.id()) + ", " + Descriptions.slots(left.slots()));
     }
 
@@ -148,7 +149,7 @@ final class OperationChecks {
         CatalogNode node = catalog.nodes().get(release.node());
         require(
                 node != null && node.lifecycle() == NodeState.Lifecycle.DRAINING,
-                "node " + release.node() + " does not drain");
+                "node " + release.node() + " is not draining");
         for (CatalogOperation running : catalog.running().values()) {
             require(
                     !running.operation().concerns(release.node()),

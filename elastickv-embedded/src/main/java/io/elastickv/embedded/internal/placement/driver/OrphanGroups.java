@@ -10,14 +10,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles groups that the catalog does not know: one without slots is left over from a merge, and is deleted. Of others
- * nothing is certain, so they are left alone.
+ * Handles Raft groups that are not in the catalog. A group without slots is left over from a merge and is deleted. Any
+ * other group is left alone, because its origin is uncertain.
  */
 final class OrphanGroups {
 
     private OrphanGroups() {}
 
-    /** The groups that neither the catalog nor an operation of it knows and that it has not buried, by number. */
+    /** Returns the orphan groups by id. Groups that have a tombstone or no replicas are omitted. */
     static Map<Integer, ReplicaSet> find(Scene scene) {
         Map<Integer, ReplicaSet> orphans = new TreeMap<>(scene.members());
         orphans.keySet().retainAll(scene.catalog().orphans(scene.members().keySet()));
@@ -26,7 +26,10 @@ final class OrphanGroups {
         return orphans;
     }
 
-    /** Deletes what nodes have kept of shards that are no more, once they answer. */
+    /**
+     * Deletes the remaining replicas of merged shards on the nodes that are reachable, and removes those nodes from the
+     * tombstones.
+     */
     static void bury(Scene scene, CatalogEdit edit) {
         Set<Integer> busy = scene.catalog().busyGroups();
         for (Tombstone tombstone : scene.catalog().tombstones().values()) {
@@ -46,12 +49,14 @@ final class OrphanGroups {
         }
     }
 
-    /** Deals with one; what was decided, null if nothing was. */
+    /**
+     * Deletes the orphan group if it owns no slots. Returns a description of the decision, or null if nothing was done.
+     */
     static @Nullable String settle(int orphan, ReplicaSet members, Scene scene) {
         Ownership owned = scene.actions().ownership(orphan);
         boolean empty = owned != null && owned.slots().isEmpty() && owned.given() == null;
         return empty && scene.actions().removeShard(orphan, members.nodes()).isDone()
-                ? "shard " + orphan + ", which owns nothing, is deleted"
+                ? "shard " + orphan + " was deleted because it owns no slots"
                 : null;
     }
 }

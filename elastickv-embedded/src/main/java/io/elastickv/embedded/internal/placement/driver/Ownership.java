@@ -5,20 +5,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a shard itself says that it owns, at a moment after it was asked.
+ * A shard's own report of the slots that it owns. The report reflects a state that is no older than the request for it.
  *
- * @param epoch the version of its ownership
- * @param slots what it owns; empty if it gave all away
- * @param given what it gave away and has not deleted yet; null if there is nothing
+ * @param epoch the version of the shard's slot ownership
+ * @param slots the slots that the shard owns; empty if the shard has released all its slots
+ * @param given the merge chunk that the shard has released but not yet deleted, or null if there is none
  */
 public record Ownership(
         long epoch, List<SlotRange> slots, @Nullable Given given) {
 
     /**
-     * Slots that were given away.
+     * A merge chunk that a shard has released.
      *
-     * @param epoch the epoch that giving them led to
-     * @param to the shard that takes them in
+     * @param epoch the epoch that resulted from the release
+     * @param to the shard that absorbs the chunk
      */
     public record Given(long epoch, SlotRange slots, int to) {}
 

@@ -24,14 +24,18 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Carries out what the {@link Planner} plans and what is asked for, on the node that leads the catalog's group. In
- * rounds: it takes the next step of each operation, writes down what it led to, plans, and begins new operations. What
- * an operation needs to go on is in the catalog before the step is taken that needs it, so a driver on another node
- * goes on from there. Two drivers at once are kept apart by the catalog's revision: of two changes of the same one,
- * only one happens, and the other driver begins anew with what is there.
+ * Executes the operations that the {@link Planner} proposes and that operators request. The driver runs on the node
+ * that leads the catalog's group.
  *
- * <p>Not thread-safe: rounds and requests are to be called by one thread. Calls block for as long as the catalog and
- * the actions do.
+ * <p>The driver works in iterations (see {@link #round}). Each iteration executes the next step of every running
+ * operation, records the results in the catalog, runs the planner, and starts new operations. All data that a step
+ * needs is stored in the catalog before the step is executed, so a driver on another node can continue any operation.
+ *
+ * <p>The catalog's revision number protects against two concurrent drivers. If two changes are based on the same
+ * revision, only one succeeds. The driver whose change failed reloads the catalog and continues from the stored state.
+ *
+ * <p>This class is not thread-safe, so one thread must run all iterations and requests. The methods block while they
+ * wait for the catalog or for {@link Actions}.
  */
 public final class PlacementDriver {
 
@@ -51,10 +55,11 @@ public final class PlacementDriver {
     private long straysMillis = Long.MIN_VALUE / 2;
 
     /**
-     * Makes a driver that knows nothing yet.
+     * Creates a driver that has not loaded the catalog yet.
      *
-     * @param initial the catalog that a cluster without one begins with
-     * @param executor where the steps of several operations are taken at the same time; a direct one takes them in turn
+     * @param initial supplies the first revision for a cluster that has no catalog yet
+     * @param executor runs the steps of different operations concurrently; a direct executor runs the steps
+     *     sequentially
      */
     public PlacementDriver(
             CatalogStore store,
@@ -74,17 +79,20 @@ public final class PlacementDriver {
         this.warnings = new MemoryWarnings(events);
     }
 
-    /** Forgets all: for a node that has ceased to lead the catalog, or begins to. */
+    /**
+     * Discards the cached catalog and the volatile state of all steps. Call this method when the node gains or loses
+     * the leadership of the catalog.
+     */
     public void forget() {
         state = CatalogState.EMPTY;
         stepping.forget();
     }
 
     /**
-     * Notes in the catalog what all members understand, once all of them run a later version; to be called every now
-     * and then.
+     * Raises the cluster version in the catalog once all members support a later version. Call this method
+     * periodically.
      *
-     * @param now in milliseconds since 1970
+     * @param now the current time, in milliseconds since 1970
      * @throws CatalogException if the catalog could not be read or changed
      */
     public void raiseVersion(long now) throws CatalogException {
@@ -97,13 +105,14 @@ public final class PlacementDriver {
         int common = observations.versionOf(state.nodes().keySet());
         if (common > settings.version() && !settings.upgradeHeld()) {
             commit(state.edit().put(settings.withVersion(common)).toDelta(now));
-            if (settings.version() > ClusterVersion.FIRST) { // every new cluster takes that step
+            // every new cluster leaves the first version, so that step is not reported
+            if (settings.version() > ClusterVersion.FIRST) {
                 events.decided(ClusterVersion.describe(common) + " is active");
             }
         }
     }
 
-    /** Whether a {@link #round} has anything to do that cannot wait for the next plan. */
+    /** Returns whether {@link #round} has work to do at this moment. */
     public boolean isDue(long now) {
         return state.revision() == 0
                 || !state.running().isEmpty()
@@ -112,10 +121,10 @@ public final class PlacementDriver {
     }
 
     /**
-     * One round; to be called a few times a second.
+     * Runs one iteration of the driver. Call this method a few times per second.
      *
-     * @param now in milliseconds since 1970
-     * @throws CatalogException if the catalog could not be read or changed; the next round begins anew
+     * @param now the current time, in milliseconds since 1970
+     * @throws CatalogException if the catalog could not be read or changed; the next iteration reloads the catalog
      */
     public void round(long now) throws CatalogException {
         load(now);
@@ -130,11 +139,12 @@ public final class PlacementDriver {
     }
 
     /**
-     * Does what is asked for, or begins to.
+     * Executes a request, or starts the operation that executes it.
      *
-     * @return the number of the operation that has begun or is meant, or 0 if it is none
-     * @throws RefusedException if it cannot be done; the message says why
-     * @throws CatalogException if the catalog could not be read or changed; it may have been if that is unknown
+     * @return the id of the operation that the request started or refers to, or 0 if the request involves no operation
+     * @throws RefusedException if the request cannot be executed; the message gives the reason
+     * @throws CatalogException if the catalog could not be read or changed; if the exception's kind is {@code UNKNOWN},
+     *     the change may have been applied
      */
     public long request(Request request, long now) throws RefusedException, CatalogException {
         load(now);
@@ -163,7 +173,7 @@ public final class PlacementDriver {
             if (id == 0) {
                 Operation operation = requests.operation(request);
                 new OperationChecks(scene).admitRequested(operation, observations);
-                id = begin(operation, "it was asked for", CatalogOperation.OPERATOR, edit, changes, now);
+                id = begin(operation, "requested by an operator", CatalogOperation.OPERATOR, edit, changes, now);
             }
         }
         changes.decided.addAll(requests.decisions());
@@ -172,7 +182,7 @@ public final class PlacementDriver {
     }
 
     /**
-     * What would be done now; changes nothing.
+     * Returns the operations that the driver would start at this moment, without starting them.
      *
      * @throws CatalogException if the catalog could not be read
      */
@@ -192,12 +202,16 @@ public final class PlacementDriver {
     private static Plan planForSelf(Views views, long now) {
         Plan plan = Planner.plan(views.self(), Loads.NONE, now);
         List<Plan.Step> steps = new ArrayList<>(plan.operations());
-        // That a node has no replica of the catalog is not enough for it to go.
+        // This plan covers only the catalog's group. A node without a catalog replica may still hold replicas of
+        // shards, so this plan must not release nodes.
         steps.removeIf(step -> step.operation() instanceof Operation.ReleaseNode);
         return new Plan(steps, plan.notDone(), plan.summary());
     }
 
-    /** The plan with what would be refused, as the planner does not see all, among what is not done. */
+    /**
+     * Returns a copy of the plan in which the operations that the driver would refuse are listed as not done. The
+     * planner can propose such operations because it does not see the complete state.
+     */
     private static Plan admitted(Plan plan, OperationChecks checks) {
         List<Plan.Step> steps = new ArrayList<>();
         List<Plan.NotDone> notDone = new ArrayList<>(plan.notDone());
@@ -213,19 +227,20 @@ public final class PlacementDriver {
         return new Plan(steps, notDone, plan.summary());
     }
 
-    /** The catalog as this driver knows it; {@link CatalogState#EMPTY} if it knows nothing. */
+    /** Returns the driver's copy of the catalog, or {@link CatalogState#EMPTY} if the catalog is not loaded. */
     public CatalogState state() {
         return state;
     }
 
     /**
-     * Whether an operation ended lately, or at least since this driver drives, whatever the clock of a former one says.
+     * Returns whether the operation finished while this driver was in charge or shortly before. The result does not
+     * depend on whether a previous driver's clock was correct.
      */
     public boolean hasJustEnded(PastOperation operation, long now) {
         return tenure.hasJustEnded(operation, now);
     }
 
-    /** What is told once it is durable. */
+    /** The events to report once the catalog change is durable. */
     static final class Changes {
         final List<CatalogOperation> begun = new ArrayList<>();
         final List<PastOperation> ended = new ArrayList<>();
@@ -248,7 +263,7 @@ public final class PlacementDriver {
             throw e;
         }
         if (state.revision() != ownRevision) {
-            // Others have written it, by their own clocks.
+            // Another driver wrote this revision, so its timestamps come from a different clock.
             tenure = new Tenure(state, now);
             ownRevision = state.revision();
         }
@@ -257,7 +272,7 @@ public final class PlacementDriver {
         }
     }
 
-    /** Writes a change down and tells about it; nothing happens if there is none. */
+    /** Commits the edit unless it is empty, and then reports the events. */
     private void commit(CatalogEdit edit, Changes changes, long now) throws CatalogException {
         if (!edit.isEmpty()) {
             commit(edit.toDelta(now));
@@ -281,12 +296,14 @@ public final class PlacementDriver {
     }
 
     /**
-     * Takes steps until there is nothing to write down, or {@code passes} are over; only what is written down counts.
+     * Executes steps until a pass changes nothing in the catalog or {@code passes} passes have run. The result of a
+     * step counts only after it is committed.
      */
     private void advance(long now, int passes) throws CatalogException {
         for (int i = 0; i < passes && !state.running().isEmpty(); i++) {
             if (i > 0) {
-                // Not longer than necessary on behalf of a catalog that another driver has taken over.
+                // Reload between passes, so that this driver notices quickly if another driver has taken over the
+                // catalog.
                 load(now);
             }
             Changes changes = new Changes();
@@ -313,7 +330,8 @@ public final class PlacementDriver {
                 checks.admit(step.operation());
                 begin(step.operation(), step.reason(), step.rule().name(), edit, changes, now);
             } catch (RefusedException e) {
-                // What the planner does not see: it is planned again if it is still needed.
+                // The planner does not see the complete state, so it can propose an operation that is refused. A later
+                // planning pass proposes the operation again if it is still needed.
                 stepping.refused(step.operation(), e);
             }
         }
@@ -330,7 +348,7 @@ public final class PlacementDriver {
         return begun.id();
     }
 
-    /** What follows from what is seen of the nodes, and of groups that the catalog does not know. */
+    /** Updates the catalog from the observed state of the nodes, and cleans up groups that are not in the catalog. */
     private void housekeep(long now) throws CatalogException {
         Scene scene = scene(now);
         CatalogEdit edit = state.edit();
@@ -379,20 +397,20 @@ public final class PlacementDriver {
         if (moved != null && (!moved.host().equals(known.host()) || moved.port() != known.port())) {
             next = next.at(moved.host(), moved.port());
             changes.decided.add(
-                    "node " + known.name() + " is at " + next.toMember().address() + " now");
+                    "node " + known.name() + " has moved to " + next.toMember().address());
         }
         if (!next.equals(known)) {
             edit.put(next);
         }
     }
 
-    /** A node that is not coming back and has nothing any more is no member any more. */
+    /** Removes a lost node from the cluster once the node has no replicas and no operation involves it. */
     private void leave(String node, Scene scene, CatalogEdit edit, Changes changes) {
         boolean concerned = state.running().values().stream()
                 .anyMatch(operation -> operation.operation().concerns(node));
         if (!concerned && scene.whyNotEmpty(node) == null) {
             edit.removeNode(node);
-            changes.decided.add("node " + node + " is gone and has nothing any more: it is no member any more");
+            changes.decided.add("node " + node + " was removed from the cluster because it is lost and has no replicas left");
         }
     }
 }

@@ -10,7 +10,10 @@ import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 
-/** The operations that only write to the catalog: relief of keys, release of nodes. */
+/**
+ * The steps of operations that only change the catalog. These operations start or end hot-key relief, or release a
+ * drained node.
+ */
 final class RecordSteps implements Steps {
 
     @Override
@@ -47,7 +50,7 @@ final class RecordSteps implements Steps {
             return Advance.done("", edit -> {});
         }
         if (node.lifecycle() != NodeState.Lifecycle.DRAINING) {
-            return Advance.undone("it does not drain any more", edit -> {});
+            return Advance.undone("the node is no longer draining", edit -> {});
         }
         String why = scene.whyNotEmpty(release.node());
         if (why != null) {

@@ -1,13 +1,16 @@
 package io.elastickv.embedded.internal.placement.driver;
 
-/** A request cannot be carried out; the message says why, and what to do instead. Nothing has changed. */
+/**
+ * Thrown when a request cannot be executed. The request has changed nothing. The message gives the reason and, where
+ * possible, an alternative.
+ */
 public final class RefusedException extends Exception {
 
     private static final long serialVersionUID = 1;
 
     private final boolean passing;
 
-    /** With a message for people. */
+    /** Creates a permanent refusal with a human-readable message. */
     public RefusedException(String message) {
         this(message, false);
     }
@@ -17,12 +20,12 @@ public final class RefusedException extends Exception {
         this.passing = passing;
     }
 
-    /** Of something that only has to wait, such as for what is under way. */
+    /** Returns a temporary refusal, for example because another operation is in progress. */
     static RefusedException forNow(String message) {
         return new RefusedException(message, true);
     }
 
-    /** Whether the same may be possible soon, without anybody doing anything about it. */
+    /** Returns whether the refusal is temporary, so that the same request may soon succeed without any intervention. */
     public boolean isPassing() {
         return passing;
     }

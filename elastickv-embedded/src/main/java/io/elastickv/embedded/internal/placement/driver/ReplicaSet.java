@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas of a group, as its newest configuration known here says.
+ * The replicas of a group, according to the newest configuration that this node knows.
  *
- * @param leader the node that leads, null if none is known
+ * @param leader the name of the leader's node, or null if no leader is known
  * @param version the version of the configuration
- * @param term the term of the leader
+ * @param term the leader's Raft term
  */
 public record ReplicaSet(
         List<ReplicaState> replicas, @Nullable String leader, long version, long term) {
@@ -18,7 +18,7 @@ public record ReplicaSet(
         replicas = List.copyOf(replicas);
     }
 
-    /** The replica on {@code node}, null if there is none. */
+    /** Returns the replica on {@code node}, or null if there is none. */
     public @Nullable ReplicaState on(String node) {
         for (ReplicaState replica : replicas) {
             if (replica.node().equals(node)) {
@@ -28,7 +28,7 @@ public record ReplicaSet(
         return null;
     }
 
-    /** The nodes with a replica. */
+    /** Returns the names of the nodes that have a replica. */
     public List<String> nodes() {
         return replicas.stream().map(ReplicaState::node).toList();
     }

@@ -11,8 +11,9 @@ import io.elastickv.embedded.internal.placement.plan.Operation.OfReplicas;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
 
 /**
- * Adds, removes, moves and replaces replicas: always adds before it removes, and hands the leadership over before it
- * removes a leader. Until the new replica votes it can be taken back; from then on it goes forward.
+ * The steps that add, remove, move and replace replicas. A new replica is always added before the old replica is
+ * removed, and a leader transfers its leadership before it is removed. An operation can be rolled back until the new
+ * replica becomes a voter. After that, the operation can only continue.
  */
 final class ReplicaSteps implements Steps {
 
@@ -40,16 +41,16 @@ final class ReplicaSteps implements Steps {
             case ADD -> takingBack(operation, task, scene, why);
             case TAKE_BACK ->
                 Advance.failed(
-                        operation.at().note() + "; what it had begun could not be taken back: " + why,
+                        operation.at().note() + "; the new replica could not be removed again: " + why,
                         edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
             default ->
                 Advance.failed(
-                        task.adds() == null ? why : "the new replica votes, the old one is still there: " + why,
+                        task.adds() == null ? why : "the new replica is a voter, but the old replica could not be removed: " + why,
                         edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
         };
     }
 
-    /** A replica too many, or one that does not vote, would be left. */
+    /** Returns true after the first step, because aborting then would leave a surplus replica or a learner behind. */
     @Override
     public boolean isHalfDone(CatalogOperation operation) {
         return operation.at().number() > 0;
@@ -58,7 +59,7 @@ final class ReplicaSteps implements Steps {
     private static Advance add(CatalogOperation operation, OfReplicas task, String node, Scene scene, Attempt attempt) {
         CatalogNode target = scene.catalog().nodes().get(node);
         if (target == null) {
-            return takingBack(operation, task, scene, "node " + node + " is no member any more");
+            return takingBack(operation, task, scene, "node " + node + " is no longer a member of the cluster");
         }
         Answer answer = attempt.heard(scene.actions().addReplica(task.shard(), node), scene.now());
         return switch (answer.state()) {
@@ -88,14 +89,16 @@ final class ReplicaSteps implements Steps {
             CatalogOperation operation, OfReplicas task, String node, Scene scene, Attempt attempt) {
         ReplicaState replica = scene.replica(task.shard(), node);
         if (replica != null && replica.voter()) {
-            // It came to vote after all. Forward is the shorter way.
+            // The replica became a voter despite the rollback, so completing the operation is less work than undoing
+            // it.
             return added(operation, task, scene);
         }
         Answer answer = attempt.heard(scene.actions().removeReplica(task.shard(), node), scene.now());
         String why = operation.at().note();
         return switch (answer.state()) {
             case DONE -> {
-                // An attempt to add it may still be on its way: only what stays away for a while is gone.
+                // A request to add the replica may still be in flight. The rollback is complete only when the replica
+                // has stayed absent for the settle time.
                 yield attempt.hasSettled(scene)
                                 && scene.now() - scene.tenure().seenSince(operation)
                                         >= scene.settings().settleMillis()
@@ -104,7 +107,7 @@ final class ReplicaSteps implements Steps {
             }
             case REFUSED ->
                 Advance.failed(
-                        why + "; it cannot be taken back: " + answer.text(),
+                        why + "; the removal of the new replica was refused: " + answer.text(),
                         edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
             default -> Advance.STAY;
         };
@@ -112,7 +115,7 @@ final class ReplicaSteps implements Steps {
 
     private static Advance remove(OfReplicas task, String node, Scene scene, Attempt attempt) {
         String leader = scene.leaderOf(task.shard());
-        // The new replica is to lead, unless it turns out that it does not.
+        // Prefer the new replica as the next leader, unless its node is down or this step has stalled.
         boolean able = task.adds() != null
                 && scene.isUp(task.adds())
                 && !attempt.hasStalled(scene.settings().stallMillis(), scene.now());
@@ -121,7 +124,7 @@ final class ReplicaSteps implements Steps {
         if (node.equals(leader)) {
             heir = added != null ? added : scene.heir(task.shard(), node);
             if (heir == null) {
-                attempt.heard(Answer.later("it leads, and no other replica could"), scene.now());
+                attempt.heard(Answer.later("the replica is the leader, and no other replica is ready to take over"), scene.now());
                 return Advance.STAY;
             }
             if (!attempt.heard(scene.actions().transfer(task.shard(), heir), scene.now())

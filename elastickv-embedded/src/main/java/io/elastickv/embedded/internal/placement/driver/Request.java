@@ -8,68 +8,69 @@ import io.elastickv.embedded.internal.placement.plan.Automation;
 public sealed interface Request {
 
     /**
-     * A node wants to become a member. Asked again by a member, it says where that is now.
+     * Adds a node to the cluster. If the node is already a member, the request updates its address and zone.
      *
-     * @param name its name
-     * @param host the host that others use
-     * @param port the port that others use
-     * @param nodeId the identity of its data directory
-     * @param zone what fails together with it; empty if nothing is said
-     * @param version what it understands, as {@link ClusterVersion} counts it
-     * @param discovers whether it has a discovery: then it may have got the address that a member had before
+     * @param name the node's name
+     * @param host the host at which other nodes connect to the node
+     * @param port the port at which other nodes connect to the node
+     * @param nodeId the identity of the node's data directory
+     * @param zone the node's failure domain, or an empty string if none is configured
+     * @param version the highest {@link ClusterVersion} that the node supports
+     * @param discovers whether the node uses discovery, in which case it may have been assigned a member's former
+     *     address
      */
     record Join(String name, String host, int port, String nodeId, String zone, int version, boolean discovers)
             implements Request {
-        /** Of a node without a discovery. */
+        /** Creates the request of a node that does not use discovery. */
         public Join(String name, String host, int port, String nodeId, String zone, int version) {
             this(name, host, port, nodeId, zone, version, false);
         }
     }
 
-    /** A later cluster version shall wait, or not any more. */
+    /** Holds back upgrades of the cluster version, or allows them again. */
     record HoldUpgrade(boolean held) implements Request {}
 
-    /** A node shall give all it has away and leave. */
+    /** Moves all replicas off a node and then removes the node from the cluster. */
     record Drain(String node) implements Request {}
 
-    /** It shall stay after all. */
+    /** Cancels the drain of a node. */
     record Stay(String node) implements Request {}
 
-    /** Each shard shall have so many replicas. */
+    /** Sets the number of replicas that each shard should have. */
     record SetReplicationFactor(int replicas) implements Request {}
 
-    /** So much shall be done without being asked. */
+    /** Sets which kinds of operation the planner may start without an operator. */
     record SetAutomation(Automation automation) implements Request {}
 
-    /** A shard's slots from {@code firstSlot} on shall be a shard of their own. */
+    /** Moves a shard's slots from {@code firstSlot} onwards into a new shard. */
     record Split(int shard, int firstSlot) implements Request {}
 
     /**
-     * A shard shall take in the one whose slots follow its own.
+     * Merges into a shard the shard whose slots directly follow its slots.
      *
-     * @param right that one, as the asker knows it: so that asking again does not merge the next one too;
-     *     {@link CatalogOperation#NO_SHARD} for whichever it is
+     * @param right the id of the following shard as the requester knows it, so that a retry does not merge a further
+     *     shard; or {@link CatalogOperation#NO_SHARD} to merge whichever shard follows
      */
     record Merge(int left, int right) implements Request {
 
-        /** Whichever follows. */
+        /** Creates a request to merge whichever shard follows {@code left}. */
         public Merge(int left) {
             this(left, CatalogOperation.NO_SHARD);
         }
     }
 
-    /** A shard shall have a replica on a node. */
+    /** Adds a replica of a shard on a node. */
     record Add(int shard, String node) implements Request {}
 
-    /** A shard shall have none on a node. */
+    /** Removes a shard's replica from a node. */
     record Remove(int shard, String node) implements Request {}
 
-    /** A replica shall move. */
+    /** Moves a shard's replica from one node to another node. */
     record Move(int shard, String from, String to) implements Request {}
 
-    /** Another node shall lead a shard, and be preferred for that from now on. */
+    /** Transfers a shard's leadership to a node and makes that node the preferred leader. */
     record Transfer(int shard, String to) implements Request {}
 
-    /** An operation shall be undone. */
+    /** Aborts a running operation and rolls it back. */
     record Abandon(long operation) implements Request {}
 }

@@ -18,7 +18,7 @@ import io.elastickv.embedded.internal.placement.plan.ShardStamps;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Turns what is asked for into a change of the catalog, or says why not. */
+/** Turns a {@link Request} into a catalog change or an operation, or refuses the request with a reason. */
 final class RequestHandler {
 
     private static final int MAX_REPLICAS = 7;
@@ -34,16 +34,17 @@ final class RequestHandler {
         this.edit = edit;
     }
 
-    /** What was decided, in sentences. */
+    /** Returns the decisions that were made, as sentences for operators. */
     List<String> decisions() {
         return decisions;
     }
 
     /**
-     * The operation that has begun already, or has done it, because of the same request: whoever got no answer asks
-     * again, and must neither be refused nor have it done twice.
+     * Finds the operation that an earlier copy of the same request started. The operation may be running or may have
+     * completed. A requester that received no answer sends its request again, and that retry must be neither refused
+     * nor executed twice.
      *
-     * @return its number; 0 if there is none
+     * @return the operation's id, or 0 if there is no such operation
      */
     long known(Request request) {
         for (CatalogOperation running : catalog.running().values()) {
@@ -80,7 +81,7 @@ final class RequestHandler {
         return false;
     }
 
-    /** Whether what was done because of it is still so. */
+    /** Returns whether the cluster is still in the state that the request asks for. */
     private boolean isSo(Request request) {
         if (request instanceof Request.Split split) {
             return catalog.shards().values().stream()
@@ -96,14 +97,14 @@ final class RequestHandler {
         return false;
     }
 
-    /** The operation that the request asks for. */
+    /** Returns the operation that executes the request. */
     Operation operation(Request request) throws RefusedException {
         if (request instanceof Request.Split split) {
             CatalogShard shard = shard(split.shard());
             int last = shard.slots().last();
             if (split.firstSlot() <= shard.slots().first() || split.firstSlot() > last) {
                 throw new RefusedException("shard " + shard.id() + " owns " + Descriptions.slots(shard.slots())
-                        + ": the first slot of the new one must be one of them, but not the first");
+                        + "; the new shard must start at one of these slots, but not at the first");
             }
             return new Operation.SplitShard(
                     shard.id(), shard.epoch(), List.of(new SlotRange(split.firstSlot(), last)), null);
@@ -131,12 +132,12 @@ final class RequestHandler {
         } else if (request instanceof Request.Transfer transfer) {
             String leader = scene.leaderOf(transfer.shard());
             if (leader == null) {
-                throw RefusedException.forNow("shard " + transfer.shard() + " has no leader just now");
+                throw RefusedException.forNow("shard " + transfer.shard() + " has no leader at the moment; try again shortly");
             }
             return new Operation.TransferLeader(
                     transfer.shard(), shard(transfer.shard()).epoch(), leader, transfer.to());
         }
-        throw new IllegalArgumentException("no operation: " + request);
+        throw new IllegalArgumentException("the request does not correspond to an operation: " + request);
     }
 
     private CatalogShard shard(int id) throws RefusedException {
@@ -154,38 +155,39 @@ final class RequestHandler {
         if (join.version() < catalog.settings().version()) {
             throw new RefusedException(
                     "node " + join.name() + " runs an older version of Elastickv than the cluster's nodes, and does"
-                            + " not understand what they have written: start it with the version that"
+                            + " not understand the data that they have written; start it with the version that"
                             + " they run");
         }
         for (CatalogNode member : catalog.nodes().values()) {
             ObservedNode seen = scene.nodes().get(member.name());
             ObservedNode.Address moved = seen == null ? null : seen.moved();
             if (moved != null && (!moved.host().equals(member.host()) || moved.port() != member.port())) {
-                throw RefusedException.forNow("it is just being noted that node " + member.name() + " has moved");
+                throw RefusedException.forNow("node " + member.name() + " has moved, and its new address is still being recorded; try again shortly");
             }
         }
         CatalogNode known = catalog.nodes().get(join.name());
         if (known != null && !known.nodeId().equals(join.nodeId())) {
             throw new RefusedException(
-                    "a node named " + join.name() + " is a member, with another data directory: start"
+                    "a node named " + join.name() + " is already a member with another data directory. If the joining node is that member and has lost its data, start"
                             + " it under the address " + known.toMember().address()
-                            + " if it is that node without its data, drain that node first, or take another name");
+                            + ". Otherwise, drain the member first or choose another name");
         }
         for (CatalogNode other : catalog.nodes().values()) {
             if (other.name().equals(join.name())) {
                 continue;
             }
             if (other.nodeId().equals(join.nodeId())) {
-                throw new RefusedException("the data directory is that of node " + other.name() + ", not of "
-                        + join.name() + ": start it under its name");
+                throw new RefusedException("the data directory belongs to node " + other.name() + ", not to "
+                        + join.name() + "; start the node under its original name");
             }
             if (!join.discovers() && other.host().equals(join.host()) && other.port() == join.port()) {
-                throw new RefusedException("the address " + other.toMember().address() + " is that of node "
-                        + other.name() + ": drain it first, or take another one");
+                throw new RefusedException("the address " + other.toMember().address() + " belongs to node "
+                        + other.name() + "; drain that node first, or choose another address");
             }
         }
         if (known == null) {
-            // After all that has ended, whatever clocks say: a release before it is not of this time.
+            // The join time must be later than the end of every finished operation, even if clocks disagree. Otherwise,
+            // an earlier release of a node with this name would appear to apply to the new membership.
             long joined = Math.max(scene.now(), catalog.lastEndMillis() + 1);
             edit.put(new CatalogNode(
                     join.name(),
@@ -197,7 +199,7 @@ final class RequestHandler {
                     Lifecycle.JOINING,
                     scene.now(),
                     ShardStamps.NEVER));
-            decisions.add("node " + join.name() + " joins");
+            decisions.add("node " + join.name() + " is joining");
         } else {
             CatalogNode now = known.at(join.host(), join.port()).withZone(join.zone());
             if (!now.equals(known)) {
@@ -210,14 +212,14 @@ final class RequestHandler {
 
     void drain(Request.Drain drain) throws RefusedException {
         if (!catalog.nodes().containsKey(drain.node()) && catalog.hasReleased(drain.node(), 0)) {
-            return; // whoever got no answer asks again
+            return; // a retry of a drain that has already completed
         }
         CatalogNode node = node(drain.node());
         if (node.lifecycle() == Lifecycle.DRAINING) {
             return;
         }
         if (catalog.settings().automation() == Automation.OFF) {
-            throw new RefusedException("automation is OFF, so nothing would empty the node: set it to REPAIRS first");
+            throw new RefusedException("automation is OFF, so no replicas would move off the node; set automation to REPAIRS first");
         }
         List<String> staying = catalog.nodes().values().stream()
                 .filter(other -> !other.name().equals(node.name()) && other.lifecycle() == Lifecycle.ACTIVE)
@@ -235,18 +237,18 @@ final class RequestHandler {
         if (others - silent.size() < factor) {
             throw RefusedException.forNow("node " + node.name() + " cannot leave as long as "
                     + String.join(", ", silent)
-                    + " do not answer: each shard has " + factor + " replicas, and only " + (others - silent.size())
-                    + " nodes could take them");
+                    + " do not answer: each shard needs " + factor + " replicas, and only " + (others - silent.size())
+                    + " reachable nodes would be left. Restart the unreachable nodes, or add a node");
         }
         edit.put(node.with(Lifecycle.DRAINING, scene.now()));
-        decisions.add("node " + node.name() + " drains");
+        decisions.add("node " + node.name() + " is draining");
     }
 
     void stay(Request.Stay stay) throws RefusedException {
         CatalogNode node = node(stay.node());
         if (node.lifecycle() == Lifecycle.DRAINING) {
             edit.put(node.with(Lifecycle.ACTIVE, scene.now()));
-            decisions.add("node " + node.name() + " stays");
+            decisions.add("node " + node.name() + " stays in the cluster because its drain was cancelled");
         }
     }
 
@@ -265,7 +267,7 @@ final class RequestHandler {
         CatalogSettings settings = catalog.settings();
         if (settings.replicationFactor() != set.replicas()) {
             edit.put(settings.withReplicationFactor(set.replicas()));
-            decisions.add("the replication factor is " + set.replicas() + ", it was " + settings.replicationFactor());
+            decisions.add("the replication factor changed from " + settings.replicationFactor() + " to " + set.replicas());
         }
     }
 
@@ -273,7 +275,7 @@ final class RequestHandler {
         CatalogSettings settings = catalog.settings();
         if (settings.automation() != set.automation()) {
             edit.put(settings.with(set.automation()));
-            decisions.add("automation is " + set.automation() + ", it was " + settings.automation());
+            decisions.add("automation changed from " + settings.automation() + " to " + set.automation());
         }
     }
 
@@ -283,10 +285,10 @@ final class RequestHandler {
             return;
         }
         if (settings.version() == ClusterVersion.FIRST) {
-            throw RefusedException.forNow("the cluster is still on the first release, which knows no hold:"
+            throw RefusedException.forNow("the cluster is still on the first release, which cannot hold upgrades;"
                     + " start the updated nodes with maxClusterVersion(1) instead");
         }
         edit.put(settings.withUpgradeHeld(hold.held()));
-        decisions.add(hold.held() ? "upgrades are held" : "upgrades are held no more");
+        decisions.add(hold.held() ? "upgrades are held" : "upgrades are no longer held");
     }
 }

@@ -11,46 +11,50 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Decides how many nodes there should be: a pure function of the policy, the nodes, the time, and what was the case
- * before, which it gives back to be given to the next decision. The utilisation must be too high, or too low, without a
- * break for a while; and there is a gap between the two, so that neither decision leads to the other one.
+ * Decides how many nodes the cluster should have. The decision is a pure function of the policy, the nodes, the time
+ * and a {@link Memory} of earlier decisions. Each decision returns the memory to pass to the next decision.
+ *
+ * <p>The utilization must stay too high or too low continuously for a configured time before nodes are added or
+ * removed. A gap between the two thresholds ensures that adding nodes does not trigger a removal, and vice versa.
  */
 public final class Scaling {
 
     /**
      * A node that stores data.
      *
-     * @param up whether it is heard, and tells its load
-     * @param joinedMillis when it joined, 0 if the cluster was formed with it
-     * @param opsPerSecond what it has to do
+     * @param up whether the node is reachable and reports its load
+     * @param joinedMillis the time at which the node joined, or 0 for an initial member
+     * @param opsPerSecond the node's load
      */
     public record Node(
             String name, String zone, Lifecycle lifecycle, boolean up, long joinedMillis, double opsPerSecond) {}
 
     /**
-     * What was the case before.
+     * The state that one decision passes to the next decision.
      *
-     * @param highSinceMillis since when the utilisation has been too high, {@link #NOT} if it is not
-     * @param lowSinceMillis since when it has been too low, {@link #NOT} if it is not
-     * @param changedMillis when nodes were last asked for, or came, or went; {@link #NOT} if never
-     * @param askedMillis when nodes were last asked for; {@link #NOT} if never
+     * @param highSinceMillis the time since which the utilization has been too high, or {@link #NOT} if it is not too
+     *     high
+     * @param lowSinceMillis the time since which the utilization has been too low, or {@link #NOT} if it is not too low
+     * @param changedMillis the last time at which nodes were requested, joined or left, or {@link #NOT} if that never
+     *     happened
+     * @param askedMillis the last time at which nodes were requested, or {@link #NOT} if that never happened
      */
     public record Memory(long highSinceMillis, long lowSinceMillis, long changedMillis, long askedMillis) {
 
-        /** Not so, or never. */
+        /** Marks a condition that does not hold or an event that has never happened. */
         public static final long NOT = Long.MIN_VALUE;
 
-        /** Nothing was before. */
+        /** The memory to pass to the first decision. */
         public static final Memory NONE = new Memory(NOT, NOT, NOT, NOT);
     }
 
     /**
-     * What to do.
+     * A scaling decision.
      *
-     * @param add how many nodes to add
+     * @param add the number of nodes to add
      * @param remove the nodes to drain
-     * @param reason why, or why nothing
-     * @param memory for the next decision
+     * @param reason the reason for the action, or the reason why no action is taken
+     * @param memory the state to pass to the next decision
      */
     public record Decision(int add, List<String> remove, String reason, Memory memory) {
 
@@ -76,13 +80,13 @@ public final class Scaling {
     }
 
     /**
-     * Decides.
+     * Decides whether to add or remove nodes.
      *
-     * @param nodes all that store data
-     * @param replicationFactor how many replicas each shard has
-     * @param byLoad whether the load counts; if not, only what is missing is asked for
-     * @param before what the previous decision gave, {@link Memory#NONE} at first
-     * @param now in milliseconds
+     * @param nodes all nodes that store data
+     * @param replicationFactor the number of replicas of each shard
+     * @param byLoad whether to scale by load; if false, nodes are requested only to reach the minimum number
+     * @param before the memory from the previous decision, or {@link Memory#NONE} for the first decision
+     * @param now the current time, in milliseconds
      */
     public static Decision evaluate(
             ScalingPolicy policy,
@@ -107,7 +111,8 @@ public final class Scaling {
         if (changing.isEmpty()) {
             return scaling.decide(byLoad);
         }
-        // A node that drains may wait for another one that can take its replicas.
+        // Request missing nodes even during a drain, because the draining node may be waiting for a node that can take
+        // its replicas.
         return !joining && active.size() < scaling.least && !within(policy.cooldown(), before.askedMillis(), now)
                 ? scaling.addMissing()
                 : new Decision(0, List.of(), changing, new Memory(Memory.NOT, Memory.NOT, now, before.askedMillis()));
@@ -118,19 +123,19 @@ public final class Scaling {
     }
 
     private Decision addMissing() {
-        return add(least - active.size(), active.size() + " nodes, at least " + least + " are wanted");
+        return add(least - active.size(), "the cluster has " + active.size() + " nodes and needs at least " + least);
     }
 
     private Decision decide(boolean byLoad) {
         int count = active.size();
         if (within(policy.cooldown(), before.changedMillis(), now)) {
-            return nothing("the nodes changed a moment ago", before.highSinceMillis(), before.lowSinceMillis());
+            return nothing("the set of nodes changed recently, and the cooldown has not ended", before.highSinceMillis(), before.lowSinceMillis());
         }
         if (count < least) {
             return addMissing();
         }
         if (!byLoad) {
-            return nothing("there are enough nodes, and the load does not count", Memory.NOT, Memory.NOT);
+            return nothing("there are enough nodes, and scaling by load is disabled", Memory.NOT, Memory.NOT);
         }
         for (Node node : active) {
             if (!node.up()) {
@@ -163,7 +168,7 @@ public final class Scaling {
         int count = active.size();
         int wanted = Math.min(enough, policy.maxNodes());
         if (wanted <= count) {
-            return nothing(figures() + ", but there may be no more than " + policy.maxNodes(), since, Memory.NOT);
+            return nothing(figures() + ", but the policy allows no more than " + policy.maxNodes() + " nodes", since, Memory.NOT);
         }
         if (now - since < policy.addAfter().toMillis()) {
             return nothing(figures() + ", for " + (now - since) / 1000 + " s", since, Memory.NOT);
@@ -179,13 +184,13 @@ public final class Scaling {
         return new Decision(
                 0,
                 leaving(surplus),
-                figures() + " for " + (now - since) / 1000 + " s: " + ample + " are enough",
+                figures() + " for " + (now - since) / 1000 + " s, so " + ample + " nodes are enough",
                 new Memory(Memory.NOT, Memory.NOT, now, before.askedMillis()));
     }
 
     /**
-     * From the zone with the most nodes the one that came last, and of those that came together the one with the least
-     * to do.
+     * Chooses the nodes to drain. Each choice takes the most recently joined node of the zone with the most nodes.
+     * Among nodes that joined at the same time, the node with the lowest load is chosen.
      */
     private List<String> leaving(int count) {
         List<Node> staying = new ArrayList<>(active);
@@ -216,6 +221,6 @@ public final class Scaling {
     private String figures() {
         double utilisation = load / (policy.operationsPerNode() * active.size());
         return Math.round(load) + " operations/s on " + active.size() + " nodes are " + Math.round(utilisation * 100)
-                + " % of what they can do, the target is " + Math.round(policy.targetUtilisation() * 100) + " %";
+                + " % of their capacity against a target of " + Math.round(policy.targetUtilisation() * 100) + " %";
     }
 }

@@ -21,18 +21,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out what {@link Scaling} decides, on the node that leads the catalog: asks the application for nodes, drains
- * those that are too many, and tells the application when they may go. Used by the driver's thread; the application is
- * called elsewhere.
+ * Executes the decisions of {@link Scaling} on the node that leads the catalog. The runner requests new nodes from the
+ * application, drains surplus nodes, and notifies the application when a drained node can be shut down.
+ *
+ * <p>Only the placement driver's thread uses this class. The application's callbacks run on a separate executor.
  */
 public final class ScalingRunner {
 
     private static final Logger LOG = LoggerFactory.getLogger(ScalingRunner.class);
 
-    /** Drains a node. */
+    /** Starts the drain of a node. */
     public interface Drains {
 
-        /** See {@link PlacementDriver#request}. */
+        /** Requests the drain, as described in {@link PlacementDriver#request}. */
         void drain(String node) throws RefusedException, CatalogException;
     }
 
@@ -46,10 +47,10 @@ public final class ScalingRunner {
     private CompletableFuture<@Nullable Void> last = CompletableFuture.completedFuture(null);
 
     /**
-     * Decides nothing yet.
+     * Creates a runner without any history of decisions.
      *
-     * @param callbacks where the application is called
-     * @param graceMillis after how long of silence a node is not expected back
+     * @param callbacks the executor on which the application is called
+     * @param graceMillis the time after which an unreachable node is considered lost
      */
     public ScalingRunner(ScalingPolicy policy, NodeProvisioner provisioner, Executor callbacks, long graceMillis) {
         this.policy = policy;
@@ -58,22 +59,23 @@ public final class ScalingRunner {
         this.graceMillis = graceMillis;
     }
 
-    /** Forgets what was the case: for a node that begins to lead the catalog. */
+    /** Discards the history of decisions. Call this method when the node becomes the leader of the catalog. */
     public void forget() {
         memory = Scaling.Memory.NONE;
     }
 
-    /** Why nothing is done, or what was done and why. */
+    /** Returns the reason for the latest action, or the reason why no action was taken. */
     public String reason() {
         return reason;
     }
 
     /**
-     * Looks and acts; to be called about once a second.
+     * Evaluates the policy and executes the decision. Call this method about once per second.
      *
-     * @param lately tells which operations have just ended; releases before were told by whoever led the catalog then
-     * @param opsPerSecond of the nodes that told it a moment ago, by name
-     * @throws CatalogException if a node could not be marked as draining; it is tried again
+     * @param lately tests whether an operation finished recently; older node releases were reported by a previous
+     *     leader of the catalog
+     * @param opsPerSecond the load by node name, for the nodes that have reported it recently
+     * @throws CatalogException if a node could not be marked as draining; a later call tries again
      */
     public void look(
             CatalogState catalog,
@@ -86,7 +88,8 @@ public final class ScalingRunner {
         tellReleases(catalog, lately);
         Automation automation = catalog.settings().automation();
         if (automation == Automation.OFF) {
-            // What was asked for may still be on its way when it is switched on again.
+            // Keep the times of the last request and change, because requested nodes may still be starting when
+            // automation is enabled again.
             memory = new Scaling.Memory(
                     Scaling.Memory.NOT, Scaling.Memory.NOT, memory.changedMillis(), memory.askedMillis());
             reason = "automation is OFF";
@@ -96,7 +99,7 @@ public final class ScalingRunner {
         for (CatalogNode node : catalog.nodes().values()) {
             ObservedNode observations = seen.get(node.name());
             if (observations != null && !observations.up() && now - observations.sinceMillis() >= graceMillis) {
-                continue; // still a member as long as nobody can take its replicas, which is what others are needed for
+                continue; // Do not count a lost node. It remains a member only until new nodes can take its replicas.
             }
             Double ops = opsPerSecond.get(node.name());
             nodes.add(new Scaling.Node(
@@ -112,22 +115,25 @@ public final class ScalingRunner {
         memory = decision.memory();
         reason = decision.reason();
         if (decision.add() > 0) {
-            LOG.info("the application is asked for {} more nodes: {}", decision.add(), reason);
+            LOG.info("requesting {} more nodes from the application: {}", decision.add(), reason);
             String why = reason;
             call("addNodes", () -> provisioner.addNodes(decision.add(), why), () -> {});
         }
         for (String node : decision.remove()) {
             try {
-                LOG.info("node {} is drained: {}", node, reason);
+                LOG.info("draining node {} to scale the cluster in: {}", node, reason);
                 drains.drain(node);
             } catch (RefusedException e) {
                 reason = String.valueOf(e.getMessage());
-                LOG.info("node {} is not drained: {}", node, reason);
+                LOG.info("the drain of node {} was refused: {}", node, reason);
             }
         }
     }
 
-    /** From the catalog, so that a release that its driver did not live to tell of is told by the next one. */
+    /**
+     * Notifies the application of released nodes. The releases are read from the catalog, so that the next driver
+     * reports a release if the previous driver stopped before reporting it.
+     */
     private void tellReleases(CatalogState catalog, Predicate<PastOperation> lately) {
         for (PastOperation past : catalog.past()) {
             if (past.operation() instanceof Operation.ReleaseNode release
@@ -141,10 +147,11 @@ public final class ScalingRunner {
     }
 
     private void call(String what, Runnable callback, Runnable failed) {
-        // One after the other, whatever the executor does; the next one also if this one fails, or is not taken.
+        // Chaining runs the callbacks sequentially on any executor. The next callback runs even if this callback fails
+        // or the executor rejects it.
         last = last.thenRunAsync(callback, callbacks).handle((done, failure) -> {
             if (failure != null) {
-                LOG.error("the application's {} failed", what, failure);
+                LOG.error("the application's NodeProvisioner.{} callback failed; check the provisioner", what, failure);
                 failed.run();
             }
             return null;

@@ -12,10 +12,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What steps are decided from: one revision of the catalog, one moment of what is seen, and what can be done.
+ * The context in which the driver executes steps. The context combines one revision of the catalog, the cluster's
+ * observed state at one instant, and the available actions.
  *
- * @param tenure since when there is somebody who looks: a node that was never heard is missed since then
- * @param now in milliseconds since 1970
+ * @param tenure the period for which this driver has been in charge; a node that was never reachable counts as down
+ *     since the start of this period
+ * @param now the current time, in milliseconds since 1970
  */
 record Scene(
         CatalogState catalog,
@@ -31,7 +33,7 @@ record Scene(
         return seen != null && seen.up();
     }
 
-    /** Who leads a group, as far as it is seen. */
+    /** Returns the node that is observed to lead the group, or null if no leader is known. */
     @Nullable
     String leaderOf(int group) {
         ReplicaSet known = members.get(group);
@@ -44,7 +46,11 @@ record Scene(
         return known == null ? null : known.on(node);
     }
 
-    /** Who could lead instead of {@code node}: the one that is preferred, or else the first by name. */
+    /**
+     * Returns a node that can take over the group's leadership from {@code node}, or null if there is none. A candidate
+     * must be a reachable voter that has caught up. The preferred leader is chosen if it is a candidate, and otherwise
+     * the first candidate by name.
+     */
     @Nullable
     String heir(int group, String node) {
         CatalogShard shard = catalog.group(group);
@@ -62,7 +68,7 @@ record Scene(
         return best;
     }
 
-    /** Why it cannot be said that the node has no replica; null if it can. */
+    /** Returns the reason why the node may still have a replica, or null if the node certainly has none. */
     @Nullable
     String whyNotEmpty(String node) {
         Set<Integer> groups = new TreeSet<>(catalog.shards().keySet());
@@ -72,10 +78,10 @@ record Scene(
         for (int group : groups) {
             ReplicaSet known = members.get(group);
             if (known == null || (known.leader() == null && !known.replicas().isEmpty())) {
-                return "nothing certain is known of the replicas of " + GroupName.of(group);
+                return "the current replicas of " + GroupName.of(group) + " are not known";
             }
             if (known.on(node) != null) {
-                return "it has a replica of " + GroupName.of(group);
+                return "the node still has a replica of " + GroupName.of(group);
             }
         }
         return null;

@@ -13,14 +13,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Takes a run of slots out of a shard. As a shard's log can only give away what is behind some slot, that is at most
- * two splits: behind the run, then before it. The number and the epoch of the shard that a split makes are written down
- * before it, so whoever comes later makes the same one or sees that it is made. Then the shard that has the run, which
- * is the old one if the run was at its beginning, is handed to its leader.
+ * The steps that move a contiguous range of slots into a shard of its own.
+ *
+ * <p>A split entry in a shard's log can only split off all slots from a given slot onwards. Isolating a range therefore
+ * takes up to two splits, first after the end of the range and then at its start. The id and the epoch of each new
+ * shard are recorded in the catalog before the split. A driver that takes over later thus creates the same shard or
+ * finds that the shard already exists.
+ *
+ * <p>Finally, the leadership of the shard that owns the range is transferred to the intended leader. That shard is the
+ * parent if the range was at the start of the parent's slots.
  */
 final class SplitSteps implements Steps {
 
-    /** The first slot that the next split gives away; -1 if the run is alone. */
+    /**
+     * Returns the first slot that the next split moves to a new shard, or -1 if the shard owns exactly the range {@code
+     * run}.
+     */
     static int cut(SlotRange owned, SlotRange run) {
         if (run.last() < owned.last()) {
             return run.last() + 1;
@@ -28,7 +36,7 @@ final class SplitSteps implements Steps {
         return run.first() > owned.first() ? run.first() : -1;
     }
 
-    /** The run of an operation, which has exactly one. */
+    /** Returns the slot range that the operation isolates. An admitted split has exactly one range. */
     static SlotRange run(Operation.SplitShard split) {
         return split.childSlots().get(0);
     }
@@ -64,7 +72,7 @@ final class SplitSteps implements Steps {
     public Advance giveUp(CatalogOperation operation, Scene scene, Attempt attempt, String why) {
         Operation.SplitShard split = (Operation.SplitShard) operation.operation();
         if (operation.at().phase() == Phase.HAND_OVER) {
-            return Advance.done("it is split, but not handed over: " + why, edit -> {});
+            return Advance.done("the shard is split, but the leadership was not transferred: " + why, edit -> {});
         }
         CatalogShard parent = scene.catalog().group(split.shard());
         if (parent == null) {
@@ -82,14 +90,14 @@ final class SplitSteps implements Steps {
     private Advance givenUp(CatalogOperation operation, CatalogShard whole, Scene scene, String why) {
         CatalogShard stamped = whole.with(whole.stamps().failed(scene.now()));
         return isHalfDone(operation)
-                ? Advance.failed("only one of two splits is done: " + why, edit -> edit.put(stamped))
+                ? Advance.failed("only one of two splits was completed: " + why, edit -> edit.put(stamped))
                 : Advance.undone(why, edit -> edit.put(stamped));
     }
 
     private static SlotRange piece(CatalogOperation.At at) {
         SlotRange piece = at.piece();
         if (piece == null) {
-            throw new IllegalStateException("a split without slots: " + at);
+            throw new IllegalStateException("the split step has no slot range: " + at);
         }
         return piece;
     }
@@ -113,7 +121,7 @@ final class SplitSteps implements Steps {
         if (answer.state() == Answer.State.LATER) {
             return Advance.STAY;
         }
-        // The shard itself is asked: an answer may be about an attempt that was given up.
+        // Check the shard's actual ownership, because the answer may refer to an earlier attempt that was aborted.
         Ownership owned = scene.actions().ownership(parent.id());
         if (owned == null) {
             return Advance.STAY;
@@ -132,7 +140,7 @@ final class SplitSteps implements Steps {
                 ? givenUp(operation, whole, scene, Steps.whyFenced(operation))
                 : Advance.failed(
                         "the shard is in epoch " + owned.epoch() + " and owns " + owned.slots()
-                                + ", which no operation that is known led to",
+                                + ", but no known operation produced this state",
                         edit -> Steps.stampFailure(edit, parent.id(), scene.now()));
     }
 
@@ -157,7 +165,10 @@ final class SplitSteps implements Steps {
         return Advance.to(at.then(Phase.HAND_OVER, now), edit -> edit.put(left).put(child));
     }
 
-    /** It inherits when things happened, what is relieved, and for now who should lead. */
+    /**
+     * Returns the record of the new shard. The child inherits the parent's timestamps, the relieved keys in its slots
+     * and, initially, the preferred leader.
+     */
     private static CatalogShard child(CatalogShard parent, CatalogOperation.At at, long now) {
         SlotRange slots = piece(at);
         List<RelievedKey> relieved = new ArrayList<>(parent.relieved());
@@ -173,7 +184,7 @@ final class SplitSteps implements Steps {
                 .findFirst()
                 .orElse(null);
         if (leader == null || subject == null) {
-            return Advance.done("it is split; nothing has these slots alone any more", edit -> {});
+            return Advance.done("the shard is split, but the leadership was not transferred because no shard owns exactly the requested slots", edit -> {});
         }
         Answer answer = attempt.heard(scene.actions().transfer(subject.id(), leader), scene.now());
         return switch (answer.state()) {
@@ -185,9 +196,10 @@ final class SplitSteps implements Steps {
                     }
                 });
             case REFUSED -> {
-                // A replica that has not split yet is not there yet: it is asked for until that is unlikely.
+                // The target node may not have applied the split yet, in which case its replica of the child does not
+                // exist. Retry until that explanation becomes unlikely.
                 yield attempt.hasStalled(scene.settings().settleMillis(), scene.now())
-                        ? Advance.done("it is split, but not handed over: " + answer.text(), edit -> {})
+                        ? Advance.done("the shard is split, but the leadership was not transferred: " + answer.text(), edit -> {})
                         : Advance.STAY;
             }
             default -> Advance.STAY;

@@ -18,7 +18,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes one step of each operation that is running, and puts together what that changes in the catalog. */
+/** Executes one step of every running operation and combines the results into one catalog change. */
 final class Stepping {
 
     private static final Logger LOG = LoggerFactory.getLogger(Stepping.class);
@@ -31,28 +31,31 @@ final class Stepping {
         this.executor = executor;
     }
 
-    /** Forgets what was tried: whatever another driver has asked for since may still happen. */
+    /**
+     * Discards the state of all attempts. Afterwards, every step assumes that a request from another driver may still
+     * take effect.
+     */
     void forget() {
         attempts.clear();
     }
 
-    /** Nobody has tried it yet. */
+    /** Registers a newly started operation, whose first step no driver has tried yet. */
     void isNew(CatalogOperation operation, long now) {
         attempts.put(operation.id(), new Attempt(operation.at().number(), true, now));
     }
 
     void refused(Operation operation, RefusedException why) {
-        LOG.debug("not begun: {}: {}", operation.description(), why.getMessage());
+        LOG.debug("the planned operation '{}' was not started: {}", operation.description(), why.getMessage());
     }
 
-    /** By the numbers of the operations, how far they are. */
+    /** Returns the progress descriptions by operation id. */
     Map<Long, String> progress() {
         Map<Long, String> progress = new TreeMap<>();
         attempts.forEach((id, attempt) -> progress.put(id, attempt.text()));
         return progress;
     }
 
-    /** One step of each. */
+    /** Executes one step of every running operation and returns the resulting catalog change. */
     CatalogEdit pass(Scene scene, Changes changes) {
         attempts.keySet().retainAll(scene.catalog().running().keySet());
         Map<CatalogOperation, CompletableFuture<Advance>> results = new LinkedHashMap<>();
@@ -63,7 +66,8 @@ final class Stepping {
         List<Map.Entry<CatalogOperation, Advance>> advances = new ArrayList<>();
         results.forEach((operation, result) -> advances.add(Map.entry(operation, joined(result))));
         if (!fit(advances, scene)) {
-            // One of them would make the catalog contradict itself; it must not keep the others from going on.
+            // At least one result would make the catalog inconsistent. Fail only the affected operations, so that the
+            // other operations can continue.
             advances.replaceAll(one -> Map.entry(one.getKey(), valid(one, scene)));
         }
         CatalogEdit edit = scene.catalog().edit();
@@ -93,15 +97,16 @@ final class Stepping {
             }
             return true;
         } catch (IllegalArgumentException e) {
-            LOG.error("what operations led to cannot be written down", e);
+            LOG.error("the results of placement steps cannot be recorded because they would make the catalog inconsistent", e);
             return false;
         }
     }
 
     /**
-     * Has an operation given up.
+     * Aborts an operation at an operator's request.
      *
-     * @throws RefusedException if there is none of this number, or it can only go forward
+     * @throws RefusedException if no operation with this id is running, or the operation cannot be aborted at its
+     *     current step
      */
     void abandon(long id, Scene scene, CatalogEdit edit, Changes changes) throws RefusedException {
         CatalogOperation operation = scene.catalog().running().get(id);
@@ -110,10 +115,10 @@ final class Stepping {
         }
         Attempt attempt = attempt(operation, scene.now());
         Advance advance =
-                Steps.of(operation.operation()).giveUp(operation, scene, attempt, "an operator has abandoned it");
+                Steps.of(operation.operation()).giveUp(operation, scene, attempt, "an operator has abandoned the operation");
         if (advance.stays()) {
-            throw new RefusedException("operation " + id + " can only go forward from where it is ("
-                    + operation.at().phase() + "), or it is not known yet whether it can be undone");
+            throw new RefusedException("operation " + id + " cannot be abandoned at its current step ("
+                    + operation.at().phase() + "): either the operation can only go forward, or it is not known yet whether it can be undone. Wait for it to finish, or try again later");
         }
         take(operation, advance, scene, edit, changes);
     }
@@ -140,7 +145,7 @@ final class Stepping {
                     mayStillGoOn(steps, operation, scene) ? Advance.STAY : steps.giveUp(operation, scene, attempt, why);
             if (advance.stays() && attempt.isFirstStall()) {
                 LOG.warn(
-                        "operation {} goes on trying, as it cannot be given up where it is: {}: {}",
+                        "operation {} ({}) is stalled but cannot be aborted at its current step, so the driver keeps retrying: {}",
                         operation.id(),
                         operation.operation().description(),
                         why);
@@ -151,7 +156,7 @@ final class Stepping {
             return advance;
         } catch (RuntimeException e) {
             LOG.error(
-                    "operation {}: {}: a step failed",
+                    "a step of operation {} ({}) threw an exception and will be retried",
                     operation.id(),
                     operation.operation().description(),
                     e);
@@ -161,7 +166,8 @@ final class Stepping {
 
     private static boolean mayStillGoOn(Steps steps, CatalogOperation operation, Scene scene) {
         DriverSettings settings = scene.settings();
-        // Nodes that are lost are to be replaced, and for that the shards must be free.
+        // Wait no longer than the grace period. After that, the replicas on lost nodes must be replaced, which is
+        // impossible while this operation keeps the shards busy.
         long patience = Math.min(settings.halfDoneMillis(), settings.planning().graceMillis());
         return steps.isHalfDone(operation) && scene.now() - scene.tenure().seenSince(operation) < patience;
     }
@@ -169,7 +175,7 @@ final class Stepping {
     private static Advance valid(Map.Entry<CatalogOperation, Advance> one, Scene scene) {
         return fit(List.of(one), scene)
                 ? one.getValue()
-                : Advance.failed("what it led to contradicts the rest of the catalog", edit -> {});
+                : Advance.failed("the result of the operation contradicts the rest of the catalog", edit -> {});
     }
 
     private void take(CatalogOperation operation, Advance advance, Scene scene, CatalogEdit edit, Changes changes) {
@@ -202,7 +208,7 @@ final class Stepping {
         return List.of(past);
     }
 
-    /** How long it may be without progress where it is. */
+    /** Returns the time for which the operation may stay at its current step without progress. */
     private static long limitMillis(CatalogOperation operation, DriverSettings settings) {
         Phase phase = operation.at().phase();
         return phase == Phase.TRANSFER || phase == Phase.HAND_OVER ? settings.transferMillis() : settings.stallMillis();

@@ -8,34 +8,39 @@ import io.elastickv.embedded.internal.placement.plan.Operation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps of one kind of operation. They remember nothing: what a step needs is in the operation's record, so any
- * driver goes on from there; and taking a step twice does no harm.
+ * The steps of one kind of placement operation. Implementations are stateless. All data that a step needs is in the
+ * operation's catalog record, so any driver can continue the operation. Every step is idempotent.
  */
 public interface Steps {
 
-    /** The first step; what it needs to remember is taken from the catalog's counters. */
+    /**
+     * Returns the operation's first step. Any ids that the step needs are allocated from the catalog's counters through
+     * {@code edit}.
+     */
     CatalogOperation.At begin(Operation operation, CatalogEdit edit, long now);
 
-    /** Takes the step that the operation is at, if it was not taken yet, and says what it leads to. */
+    /** Executes the operation's current step, unless the step has already taken effect, and returns the result. */
     Advance step(CatalogOperation operation, Scene scene, Attempt attempt);
 
-    /** Gives the operation up, or says {@link Advance#STAY} if it cannot be given up where it is. */
+    /** Aborts the operation, or returns {@link Advance#STAY} if the operation cannot be aborted at its current step. */
     Advance giveUp(CatalogOperation operation, Scene scene, Attempt attempt, String why);
 
     /**
-     * Whether a part of it has happened, so that it would end neither as done nor as undone if it were given up where
-     * it is. It waits for nodes that may just be started again, see {@link DriverSettings#halfDoneMillis}.
+     * Returns whether the operation is partially complete, so that aborting it at its current step would leave it
+     * neither done nor undone. The driver waits longer for such an operation, because the nodes involved may only be
+     * restarting. See {@link DriverSettings#halfDoneMillis}.
      */
     default boolean isHalfDone(CatalogOperation operation) {
         return false;
     }
 
     /**
-     * Lets a change never happen that was asked of a shard, unless it has: the shard is in another epoch then, with all
-     * its slots.
+     * Prevents a pending split or chunk release from ever taking effect, unless it already has. If the fence succeeds,
+     * the shard has a new epoch and still owns all its slots.
      *
-     * @param epoch the shard's epoch after the change
-     * @return the shard as it is then; null if the change has happened, or that is not known yet
+     * @param epoch the epoch that the shard would have after the pending change
+     * @return the shard's record after the fence, or null if the change has taken effect or the outcome is not known
+     *     yet
      */
     static @Nullable CatalogShard fence(CatalogShard shard, long epoch, Scene scene) {
         Answer fenced = scene.actions().fence(shard.id(), shard.epoch(), epoch);
@@ -43,7 +48,10 @@ public interface Steps {
         return owned == null ? null : fenced(shard, owned);
     }
 
-    /** A shard that says that it is in another epoch, and owns what it did; null if it says something else. */
+    /**
+     * Returns the shard's updated record if the shard reports a new epoch and unchanged slots, which means that the
+     * shard was fenced. Returns null otherwise.
+     */
     static @Nullable CatalogShard fenced(CatalogShard shard, Ownership owned) {
         return owned.epoch() != shard.epoch() && owned.owns(shard.slots())
                 ? shard.owning(shard.slots(), owned.epoch())
@@ -51,15 +59,15 @@ public interface Steps {
     }
 
     /**
-     * Why an operation was given up that is found to be: by this driver, which was not told so in time, or by an
-     * earlier one.
+     * Returns the reason to record for an operation whose shard turns out to be fenced. Either an earlier driver
+     * aborted the operation, or this driver did and received no confirmation in time.
      */
     static String whyFenced(CatalogOperation operation) {
         String note = operation.at().note();
-        return note.isEmpty() ? "an earlier driver has given it up" : note;
+        return note.isEmpty() ? "an earlier placement driver aborted the operation" : note;
     }
 
-    /** Marks the shard: for a while nothing else is tried with it. */
+    /** Records a failure on the shard, so that the planner leaves the shard alone for a while. */
     static void stampFailure(CatalogEdit edit, int group, long now) {
         CatalogShard shard = edit.group(group);
         if (shard != null) {
@@ -67,7 +75,7 @@ public interface Steps {
         }
     }
 
-    /** The steps of {@code operation}; they keep no state. */
+    /** Returns the stateless steps for the kind of {@code operation}. */
     static Steps of(Operation operation) {
         return switch (operation.kind()) {
             case ADD_REPLICA, REMOVE_REPLICA, MOVE_REPLICA, REPLACE_REPLICA -> new ReplicaSteps();

@@ -10,9 +10,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The time for which nobody but one driver has written the catalog, and how it reads the stamps that it found in the
- * catalog. They are of clocks that may be wrong by hours, so they are never compared with its own: what was written
- * shortly before the last revision that it found counts as having happened so long before it began. Immutable.
+ * The period in which one driver has been the only writer of the catalog. This class translates the timestamps that
+ * earlier drivers left in the catalog to the current driver's clock. Instances are immutable.
+ *
+ * <p>The clocks of earlier drivers may be wrong by hours, so their timestamps are never compared directly with the
+ * current driver's clock. Instead, the time of the last revision that the driver found is equated with the start of the
+ * period. For example, a timestamp that is five seconds older than that revision is translated to five seconds before
+ * the period began.
  */
 final class Tenure {
 
@@ -24,10 +28,10 @@ final class Tenure {
     private final Set<Long> foundEnded;
 
     /**
-     * Begins.
+     * Starts a new period.
      *
-     * @param found the catalog as others left it
-     * @param now by the clock of this driver
+     * @param found the catalog as earlier drivers left it
+     * @param now the current time on this driver's clock
      */
     Tenure(CatalogState found, long now) {
         sinceMillis = now;
@@ -52,26 +56,26 @@ final class Tenure {
         foundStamps.add(stamps.failedMillis());
     }
 
-    /** Since when it lasts. */
+    /** Returns the time at which this period began. */
     long sinceMillis() {
         return sinceMillis;
     }
 
-    /** When something happened that the catalog has a stamp of, by the clock of this driver. */
+    /** Translates a timestamp from the catalog to this driver's clock. */
     long read(long stampMillis) {
         return foundStamps.contains(stampMillis) ? translate(stampMillis) : stampMillis;
     }
 
     /**
-     * Since when an operation is at its step, as far as this driver has seen it: it gives nothing up for the time
-     * before.
+     * Returns the time since which this driver has seen the operation at its current step. Time under earlier drivers
+     * is excluded, so that this time never causes the operation to be aborted.
      */
     long seenSince(CatalogOperation operation) {
         long stamp = operation.at().sinceMillis();
         return foundStamps.contains(stamp) ? sinceMillis : stamp;
     }
 
-    /** All of a shard's stamps by the clock of this driver. */
+    /** Translates all timestamps of a shard to this driver's clock. */
     ShardStamps read(ShardStamps stamps) {
         return new ShardStamps(
                 read(stamps.transferredMillis()),
@@ -81,7 +85,9 @@ final class Tenure {
                 read(stamps.failedMillis()));
     }
 
-    /** Whether an operation ended in this tenure, or a short while before it. */
+    /**
+     * Returns whether the operation finished during this period, or finished before it but within the last ten minutes.
+     */
     boolean hasJustEnded(PastOperation past, long now) {
         return !foundEnded.contains(past.id()) || now - translate(past.endedMillis()) < LATELY_MILLIS;
     }

@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
 import io.elastickv.embedded.internal.placement.catalog.Phase;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 
-/** Hands the leadership of a shard over and makes the new leader the preferred one. */
+/** The step that transfers a shard's leadership and makes the new leader the preferred leader. */
 final class TransferSteps implements Steps {
 
     @Override
@@ -20,7 +20,7 @@ final class TransferSteps implements Steps {
         Operation.TransferLeader transfer = (Operation.TransferLeader) operation.operation();
         String leader = scene.leaderOf(transfer.shard());
         if (leader != null && !leader.equals(transfer.from()) && !leader.equals(transfer.to())) {
-            return undone(transfer, scene, leader + " has come to lead it meanwhile");
+            return undone(transfer, scene, leader + " has become the leader in the meantime");
         }
         Answer answer = attempt.heard(scene.actions().transfer(transfer.shard(), transfer.to()), scene.now());
         return switch (answer.state()) {

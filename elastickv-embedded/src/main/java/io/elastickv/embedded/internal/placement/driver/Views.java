@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the planner's input from catalog and observations: one view of the shards, one of the catalog's own group. */
+/**
+ * Builds the planner's input from the catalog and the observations. There is one view of the shards and one view of the
+ * catalog's own group.
+ */
 final class Views {
 
     private final Scene scene;
@@ -47,7 +50,7 @@ final class Views {
                 scene.tenure().read(node.refusedMillis()));
     }
 
-    /** The shards. */
+    /** Returns the view of the shards. */
     CatalogView shards() {
         List<ShardState> shards = new ArrayList<>();
         for (CatalogShard shard : scene.catalog().shards().values()) {
@@ -56,7 +59,7 @@ final class Views {
         return new CatalogView(nodes, shards, running(false), settings());
     }
 
-    /** The catalog's own group, which is repaired and nothing else. */
+    /** Returns the view of the catalog's own group. The view allows repairs but no balancing. */
     CatalogView self() {
         long staying = nodes.stream()
                 .filter(node -> node.lifecycle() == NodeState.Lifecycle.ACTIVE && !isLost(node))
@@ -70,7 +73,7 @@ final class Views {
                         .with(settings.automation() == Automation.ALL ? Automation.REPAIRS : settings.automation()));
     }
 
-    /** Whether the node has been down beyond the grace period. */
+    /** Returns whether the node has been down for at least the grace period. */
     boolean isLost(NodeState node) {
         return node.liveness() == NodeState.Liveness.DOWN
                 && scene.now() - node.livenessSinceMillis()

@@ -1,9 +1,9 @@
 /**
- * Changes the catalog. The {@code PlacementDriver} carries out what the planner plans and what operators ask for, as
- * operations in persisted steps. It reaches the cluster through four ports: {@code CatalogStore}, {@code Observations},
- * {@code Actions} and {@code EventSink}.
+ * The placement driver, which changes the catalog. The {@code PlacementDriver} executes the planner's proposals and the
+ * operators' requests as operations whose steps are stored in the catalog. The driver accesses the cluster through four
+ * interfaces: {@code CatalogStore}, {@code Observations}, {@code Actions} and {@code EventSink}.
  *
- * <p>Large because the steps of each kind of operation have a class, and nothing but the driver may call them.
+ * <p>Large because each kind of operation has a class for its steps, and only the driver may call those classes.
  */
 @NullMarked
 package io.elastickv.embedded.internal.placement.driver;
