@@ -132,7 +132,7 @@ class ClientIT {
         assertThat(lines).anyMatch(line -> line.matches("8 +15000-16383 +\\d+ .*"));
         assertThat(lines).anyMatch(line -> line.matches("8 +\\d+ +n\\d +(leader|voter) +\\d+ +\\d+"));
         assertThat(lines)
-                .anyMatch(line -> line.matches("\\d+ .* done +slots 15000-16383 of shard 7 become a shard .*"));
+                .anyMatch(line -> line.matches("\\d+ .* done +split slots 15000-16383 of shard 7 into a new shard .*"));
         assertThat(outcome.err()).contains("invalid: ", "1-7");
     }
 

@@ -43,7 +43,8 @@ public record CatalogDelta(long from, long to, List<Entry> entries) {
     public CatalogDelta {
         entries = List.copyOf(entries);
         if (from < 0 || to <= from) {
-            throw new IllegalArgumentException("a catalog change cannot lead from revision " + from + " to revision " + to);
+            throw new IllegalArgumentException(
+                    "a catalog change cannot lead from revision " + from + " to revision " + to);
         }
         Set<String> keys = new HashSet<>();
         for (Entry entry : entries) {

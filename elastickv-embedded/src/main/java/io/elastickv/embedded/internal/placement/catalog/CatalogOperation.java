@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param id the operation's id, which is never reused
  * @param operation the change that is being carried out
  * @param reason the reason for the operation as text for operators, including the relevant measurements
- * @param by the initiator, which is the name of a {@link io.elastickv.embedded.internal.placement.plan.Rule} or {@link
- *     #OPERATOR}
+ * @param by the initiator, which is the name of a {@link io.elastickv.embedded.internal.placement.plan.Rule} or
+ *     {@link #OPERATOR}
  * @param startedMillis the start time, in milliseconds since 1970
  * @param at the operation's current step
  */

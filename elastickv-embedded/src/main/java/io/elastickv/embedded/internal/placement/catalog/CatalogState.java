@@ -99,8 +99,8 @@ public final class CatalogState {
             } else if (nameOf.apply(value).equals(name)) {
                 map.put(name, value);
             } else {
-                throw new IllegalArgumentException(
-                        "the catalog's record " + key + " does not match its key: the content belongs to " + nameOf.apply(value));
+                throw new IllegalArgumentException("the catalog's record " + key
+                        + " does not match its key: the content belongs to " + nameOf.apply(value));
             }
         }
 
@@ -108,7 +108,8 @@ public final class CatalogState {
             try {
                 return Long.parseLong(key.substring(prefix.length()));
             } catch (NumberFormatException e) {
-                throw new IllegalArgumentException("the key of the catalog record '" + key + "' does not end in a number", e);
+                throw new IllegalArgumentException(
+                        "the key of the catalog record '" + key + "' does not end in a number", e);
             }
         }
     }
@@ -233,8 +234,8 @@ public final class CatalogState {
      */
     public CatalogState apply(CatalogDelta delta) {
         if (delta.from() != revision) {
-            throw new IllegalArgumentException(
-                    "cannot apply a change that is based on revision " + delta.from() + " to revision " + revision + " of the catalog");
+            throw new IllegalArgumentException("cannot apply a change that is based on revision " + delta.from()
+                    + " to revision " + revision + " of the catalog");
         }
         Draft draft = new Draft();
         draft.revision = new CatalogCodec.Revision(revision, millis);
@@ -273,8 +274,8 @@ public final class CatalogState {
                 throw new IllegalArgumentException("no shard of the catalog owns slot " + next);
             }
             if (shard.id() < 0 || shard.id() >= counters.nextShard()) {
-                throw new IllegalArgumentException(
-                        "the catalog contains shard " + shard.id() + ", whose id was never allocated; the next shard id is " + counters.nextShard());
+                throw new IllegalArgumentException("the catalog contains shard " + shard.id()
+                        + ", whose id was never allocated; the next shard id is " + counters.nextShard());
             }
             next = shard.slots().last() + 1;
             before = shard;
@@ -284,8 +285,8 @@ public final class CatalogState {
         }
         for (long id : running.keySet()) {
             if (id < 1 || id >= counters.nextOperation()) {
-                throw new IllegalArgumentException(
-                        "the catalog contains operation " + id + ", whose id was never allocated; the next operation id is " + counters.nextOperation());
+                throw new IllegalArgumentException("the catalog contains operation " + id
+                        + ", whose id was never allocated; the next operation id is " + counters.nextOperation());
             }
         }
     }

@@ -26,21 +26,21 @@ import org.jspecify.annotations.Nullable;
  * and leave later. The catalog decides those changes, and the {@link Roster} lists the members as of one catalog
  * revision.
  *
- * <p>If a member loses its data directory, the layout keeps the member's original directory and adds a {@link
- * Succession} for each replacement. Replacements are never removed, and two layouts of the same cluster are merged by
- * taking the union of their replacements. Replacements therefore need no consensus. This is safe because the
+ * <p>If a member loses its data directory, the layout keeps the member's original directory and adds a
+ * {@link Succession} for each replacement. Replacements are never removed, and two layouts of the same cluster are
+ * merged by taking the union of their replacements. Replacements therefore need no consensus. This is safe because the
  * configurations of the Raft groups, and not the layout, decide what a directory may do.
  *
  * <p>Files and messages contain the layout as text in one of three formats:
  *
  * <ul>
- * <li>Format 1 starts with the line {@code elastickv-layout 1}. The lines {@code shards=}, {@code replication=} and
- * {@code member=name host port nodeId} follow. The last line is {@code crc32c=} with the checksum of all preceding text
- * as eight hexadecimal digits.
- * <li>Format 2 is used when there are directory replacements. The first line is {@code elastickv-layout 2}, and lines
- * of the form {@code successor=name since nodeId} follow the members.
- * <li>Format 3 is used when there is a roster. The first line is {@code elastickv-layout 3}. A line {@code
- * roster=revision} and lines of the form {@code node=name host port nodeId since} precede the successors.
+ *   <li>Format 1 starts with the line {@code elastickv-layout 1}. The lines {@code shards=}, {@code replication=} and
+ *       {@code member=name host port nodeId} follow. The last line is {@code crc32c=} with the checksum of all
+ *       preceding text as eight hexadecimal digits.
+ *   <li>Format 2 is used when there are directory replacements. The first line is {@code elastickv-layout 2}, and lines
+ *       of the form {@code successor=name since nodeId} follow the members.
+ *   <li>Format 3 is used when there is a roster. The first line is {@code elastickv-layout 3}. A line
+ *       {@code roster=revision} and lines of the form {@code node=name host port nodeId since} precede the successors.
  * </ul>
  */
 public final class ClusterLayout {
@@ -222,7 +222,8 @@ public final class ClusterLayout {
             }
         }
         if (taken) {
-            throw new IllegalArgumentException("node " + node + " has already used a data directory with the identity " + key);
+            throw new IllegalArgumentException(
+                    "node " + node + " has already used a data directory with the identity " + key);
         }
         more.add(new Succession(node, since, nodeId));
         return new ClusterLayout(members, shards, replicationFactor, roster, more);
@@ -236,8 +237,8 @@ public final class ClusterLayout {
      */
     public ClusterLayout merged(ClusterLayout other) {
         if (!Arrays.equals(clusterId, other.clusterId)) {
-            throw new IllegalArgumentException(
-                    "cannot merge the layout of cluster " + other.clusterIdText() + " into the layout of cluster " + clusterIdText());
+            throw new IllegalArgumentException("cannot merge the layout of cluster " + other.clusterIdText()
+                    + " into the layout of cluster " + clusterIdText());
         }
         return with(other.roster).merged(other.successions);
     }
@@ -372,9 +373,10 @@ public final class ClusterLayout {
         String body = text.substring(0, end);
         List<String> lines = body.lines().toList();
         if (!List.of(HEADER, HEADER_WITH_SUCCESSIONS, HEADER_WITH_ROSTER).contains(lines.get(0))) {
-            throw new IllegalArgumentException("the cluster layout has the format '" + lines.get(0) + "', but this library reads only '"
-                    + HEADER + "', '" + HEADER_WITH_SUCCESSIONS + "' and '" + HEADER_WITH_ROSTER
-                    + "'; use the version of the library that wrote the layout");
+            throw new IllegalArgumentException(
+                    "the cluster layout has the format '" + lines.get(0) + "', but this library reads only '"
+                            + HEADER + "', '" + HEADER_WITH_SUCCESSIONS + "' and '" + HEADER_WITH_ROSTER
+                            + "'; use the version of the library that wrote the layout");
         }
         if (!text.substring(end).strip().equals("crc32c=" + crc(body))) {
             throw new IllegalArgumentException("the cluster layout is damaged: its checksum does not match");
@@ -413,7 +415,8 @@ public final class ClusterLayout {
 
     private static void checkFields(String what, String[] fields, int count) {
         if (fields.length != count) {
-            throw new IllegalArgumentException("the cluster layout has " + what + " line with " + fields.length + " fields instead of " + count);
+            throw new IllegalArgumentException(
+                    "the cluster layout has " + what + " line with " + fields.length + " fields instead of " + count);
         }
     }
 

@@ -31,7 +31,8 @@ public record ReplicaKey(String directory, long version) {
      */
     public static ReplicaKey added(String nodeId, long version) {
         if (version < 1) {
-            throw new IllegalArgumentException("the configuration version of an added replica must be at least 1, but is " + version);
+            throw new IllegalArgumentException(
+                    "the configuration version of an added replica must be at least 1, but is " + version);
         }
         return new ReplicaKey(directoryOf(nodeId), version);
     }

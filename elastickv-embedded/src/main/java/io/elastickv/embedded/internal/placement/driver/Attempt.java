@@ -17,7 +17,7 @@ final class Attempt {
     private long progressMillis;
     private long unansweredMillis;
     private String text = "";
-    private boolean stallTold;
+    private boolean stallReported;
 
     /**
      * Creates the state for a step that this driver is about to try for the first time.
@@ -62,8 +62,8 @@ final class Attempt {
 
     /** Returns true on the first call only, so that a stalled step is reported once. */
     boolean isFirstStall() {
-        boolean first = !stallTold;
-        stallTold = true;
+        boolean first = !stallReported;
+        stallReported = true;
         return first;
     }
 

@@ -50,19 +50,19 @@ final class MergeSteps implements Steps {
         Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
         CatalogShard right = scene.catalog().group(merge.right());
         return switch (operation.at().phase()) {
-            case MEASURE -> givenUp(operation, merge, scene, why);
+            case MEASURE -> aborted(operation, merge, scene, why);
             case GIVE -> {
                 CatalogShard whole =
                         right == null ? null : Steps.fence(right, operation.at().epoch(), scene);
-                yield whole == null ? Advance.STAY : givenUp(operation, merge, whole, scene, why);
+                yield whole == null ? Advance.STAY : aborted(operation, merge, whole, scene, why);
             }
             // A released chunk must be absorbed, and an absorbed chunk must be deleted. No other operation would finish
             // this work, so the merge cannot be aborted here.
             case ABSORB, DROP -> Advance.STAY;
             default ->
                 Advance.done(
-                        "all slots are merged, but some replicas of shard " + merge.right() + " have not been deleted yet: "
-                                + why,
+                        "all slots are merged, but some replicas of shard " + merge.right()
+                                + " have not been deleted yet: " + why,
                         edit -> merged(edit, merge, scene));
         };
     }
@@ -73,16 +73,17 @@ final class MergeSteps implements Steps {
         return operation.at().number() > 1 && (phase == Phase.MEASURE || phase == Phase.GIVE);
     }
 
-    private Advance givenUp(CatalogOperation operation, Operation.MergeShards merge, Scene scene, String why) {
+    private Advance aborted(CatalogOperation operation, Operation.MergeShards merge, Scene scene, String why) {
         return isHalfDone(operation)
                 ? Advance.failed(
-                        "only some slots are merged, and the remaining slots stay in the right shard: " + why, edit -> stampBoth(edit, merge, scene.now()))
+                        "only some slots are merged, and the remaining slots stay in the right shard: " + why,
+                        edit -> stampBoth(edit, merge, scene.now()))
                 : Advance.undone(why, edit -> stampBoth(edit, merge, scene.now()));
     }
 
-    private Advance givenUp(
+    private Advance aborted(
             CatalogOperation operation, Operation.MergeShards merge, CatalogShard right, Scene scene, String why) {
-        Advance end = givenUp(operation, merge, scene, why);
+        Advance end = aborted(operation, merge, scene, why);
         return new Advance(end.next(), end.outcome(), end.why(), edit -> {
             edit.put(right);
             end.change().accept(edit);
@@ -127,7 +128,7 @@ final class MergeSteps implements Steps {
                 long epoch = Math.max(left.epoch(), right.epoch()) + 1;
                 yield Advance.to(operation.at().then(Phase.GIVE, scene.now()).moving(epoch, piece));
             }
-            case REFUSED -> givenUp(operation, merge, scene, answer.text());
+            case REFUSED -> aborted(operation, merge, scene, answer.text());
             default -> Advance.STAY;
         };
     }
@@ -150,7 +151,7 @@ final class MergeSteps implements Steps {
         CatalogShard whole = Steps.fenced(right, owned);
         if (whole != null) {
             Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
-            return givenUp(operation, merge, whole, scene, Steps.whyFenced(operation));
+            return aborted(operation, merge, whole, scene, Steps.whyFenced(operation));
         }
         return answer.state() == Answer.State.REFUSED ? giveUp(operation, scene, attempt, answer.text()) : Advance.STAY;
     }
@@ -161,7 +162,7 @@ final class MergeSteps implements Steps {
         SlotRange piece = piece(at);
         boolean isLast = piece.last() == right.slots().last();
         Answer answer = attempt.heard(scene.actions().absorb(left.id(), right.id(), at.epoch(), piece), scene.now());
-        if (!answer.isDone() && !hasTakenIn(left, at.epoch(), piece, scene)) {
+        if (!answer.isDone() && !hasAbsorbed(left, at.epoch(), piece, scene)) {
             return Advance.STAY;
         }
         return Advance.to(at.then(Phase.DROP, scene.now()).moving(at.epoch(), piece), edit -> {
@@ -189,7 +190,7 @@ final class MergeSteps implements Steps {
      * may be impossible, because the request goes to the right shard, and nothing is routed to the right shard after
      * its last chunk has moved.
      */
-    private static boolean hasTakenIn(CatalogShard left, long epoch, SlotRange piece, Scene scene) {
+    private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, Scene scene) {
         Ownership owned = scene.actions().ownership(left.id());
         return owned != null
                 && owned.epoch() >= epoch

@@ -73,7 +73,10 @@ final class OperationChecks {
         if (shard == null) {
             throw new RefusedException("there is no shard " + id);
         }
-        require(shard.epoch() == epoch, name(id) + " has changed since the operation was planned: its epoch is " + shard.epoch() + " instead of " + epoch);
+        require(
+                shard.epoch() == epoch,
+                name(id) + " has changed since the operation was planned: its epoch is " + shard.epoch()
+                        + " instead of " + epoch);
         if (busy.contains(id)) {
             throw RefusedException.forNow(name(id) + " is busy: " + doing(id));
         }
@@ -102,7 +105,9 @@ final class OperationChecks {
             if (adds != null) {
                 target(id, adds);
             } else {
-                require(known.replicas().size() > 1, name(id) + " has no other replica; add a replica before removing this one");
+                require(
+                        known.replicas().size() > 1,
+                        name(id) + " has no other replica; add a replica before removing this one");
             }
         } else if (operation instanceof Operation.TransferLeader transfer) {
             ReplicaState replica = scene.replica(id, transfer.to());
@@ -118,7 +123,9 @@ final class OperationChecks {
         if (known != null && known.lifecycle() == NodeState.Lifecycle.JOINING) {
             throw RefusedException.forNow("node " + node + " is still joining; try again shortly");
         }
-        require(known == null || known.lifecycle() == NodeState.Lifecycle.ACTIVE, "node " + node + " is draining and accepts no new replicas");
+        require(
+                known == null || known.lifecycle() == NodeState.Lifecycle.ACTIVE,
+                "node " + node + " is draining and accepts no new replicas");
         if (!scene.isUp(node)) {
             throw RefusedException.forNow("node " + node + " does not answer");
         }
@@ -128,7 +135,9 @@ final class OperationChecks {
 
     private static void split(CatalogShard shard, Operation.SplitShard split) throws RefusedException {
         require(shard.id() != Catalog.GROUP, "the catalog cannot be split");
-        require(split.childSlots().size() == 1, "a new shard must get one contiguous range of slots, but the request lists " + split.childSlots());
+        require(
+                split.childSlots().size() == 1,
+                "a new shard must get one contiguous range of slots, but the request lists " + split.childSlots());
         SlotRange run = split.childSlots().get(0);
         require(
                 shard.slots().contains(run.first())
@@ -141,8 +150,9 @@ final class OperationChecks {
     private static void merge(CatalogShard left, CatalogShard right) throws RefusedException {
         require(
                 left.slots().last() + 1 == right.slots().first(),
-                name(right.id()) + " owns " + Descriptions.slots(right.slots()) + ", which do not directly follow the slots of "
-                        + name(left.id()) + ", " + Descriptions.slots(left.slots()));
+                name(right.id()) + " owns " + Descriptions.slots(right.slots())
+                        + ", which do not directly follow the slots of " + name(left.id()) + ", "
+                        + Descriptions.slots(left.slots()));
     }
 
     private void admit(Operation.ReleaseNode release) throws RefusedException {

@@ -52,7 +52,7 @@ public final class PlacementDriver {
     private Tenure tenure = new Tenure(CatalogState.EMPTY, 0);
     private long ownRevision = -1;
     private long plannedMillis = Long.MIN_VALUE / 2;
-    private long straysMillis = Long.MIN_VALUE / 2;
+    private long orphanSearchMillis = Long.MIN_VALUE / 2;
 
     /**
      * Creates a driver that has not loaded the catalog yet.
@@ -359,17 +359,17 @@ public final class PlacementDriver {
             CatalogNode known = state.nodes().get(node.name());
             ObservedNode seen = scene.nodes().get(node.name());
             if (known != null && seen != null && seen.up()) {
-                follow(known, seen, edit, changes, now);
+                updateNode(known, seen, edit, changes, now);
             } else if (views.isLost(node)) {
                 gone.put(node.name(), node);
             }
         }
         int staying = state.nodes().size() - gone.size();
         if (staying > 0 && state.settings().automation() != Automation.OFF) {
-            gone.keySet().forEach(node -> leave(node, scene, edit, changes));
+            gone.keySet().forEach(node -> removeLostNode(node, scene, edit, changes));
         }
-        if (now - straysMillis >= settings.strayMillis()) {
-            straysMillis = now;
+        if (now - orphanSearchMillis >= settings.strayMillis()) {
+            orphanSearchMillis = now;
             OrphanGroups.bury(scene, edit);
             for (Map.Entry<Integer, ReplicaSet> orphan :
                     OrphanGroups.find(scene).entrySet()) {
@@ -383,7 +383,7 @@ public final class PlacementDriver {
         commit(edit, changes, now);
     }
 
-    private static void follow(CatalogNode known, ObservedNode seen, CatalogEdit edit, Changes changes, long now) {
+    private static void updateNode(CatalogNode known, ObservedNode seen, CatalogEdit edit, Changes changes, long now) {
         CatalogNode next = known;
         if (known.lifecycle() == NodeState.Lifecycle.JOINING) {
             next = next.with(NodeState.Lifecycle.ACTIVE, now);
@@ -405,12 +405,13 @@ public final class PlacementDriver {
     }
 
     /** Removes a lost node from the cluster once the node has no replicas and no operation involves it. */
-    private void leave(String node, Scene scene, CatalogEdit edit, Changes changes) {
+    private void removeLostNode(String node, Scene scene, CatalogEdit edit, Changes changes) {
         boolean concerned = state.running().values().stream()
                 .anyMatch(operation -> operation.operation().concerns(node));
         if (!concerned && scene.whyNotEmpty(node) == null) {
             edit.removeNode(node);
-            changes.decided.add("node " + node + " was removed from the cluster because it is lost and has no replicas left");
+            changes.decided.add(
+                    "node " + node + " was removed from the cluster because it is lost and has no replicas left");
         }
     }
 }

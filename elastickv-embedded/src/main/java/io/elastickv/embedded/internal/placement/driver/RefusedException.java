@@ -8,16 +8,16 @@ public final class RefusedException extends Exception {
 
     private static final long serialVersionUID = 1;
 
-    private final boolean passing;
+    private final boolean temporary;
 
     /** Creates a permanent refusal with a human-readable message. */
     public RefusedException(String message) {
         this(message, false);
     }
 
-    private RefusedException(String message, boolean passing) {
+    private RefusedException(String message, boolean temporary) {
         super(message);
-        this.passing = passing;
+        this.temporary = temporary;
     }
 
     /** Returns a temporary refusal, for example because another operation is in progress. */
@@ -27,6 +27,6 @@ public final class RefusedException extends Exception {
 
     /** Returns whether the refusal is temporary, so that the same request may soon succeed without any intervention. */
     public boolean isPassing() {
-        return passing;
+        return temporary;
     }
 }

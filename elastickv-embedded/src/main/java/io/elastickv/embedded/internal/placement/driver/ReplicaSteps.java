@@ -29,7 +29,7 @@ final class ReplicaSteps implements Steps {
         String removes = task.removes();
         return switch (operation.at().phase()) {
             case ADD -> adds == null ? Advance.STAY : add(operation, task, adds, scene, attempt);
-            case TAKE_BACK -> adds == null ? Advance.STAY : takeBack(operation, task, adds, scene, attempt);
+            case TAKE_BACK -> adds == null ? Advance.STAY : rollBack(operation, task, adds, scene, attempt);
             default -> removes == null ? Advance.STAY : remove(task, removes, scene, attempt);
         };
     }
@@ -38,14 +38,16 @@ final class ReplicaSteps implements Steps {
     public Advance giveUp(CatalogOperation operation, Scene scene, Attempt attempt, String why) {
         OfReplicas task = (OfReplicas) operation.operation();
         return switch (operation.at().phase()) {
-            case ADD -> takingBack(operation, task, scene, why);
+            case ADD -> startRollback(operation, task, scene, why);
             case TAKE_BACK ->
                 Advance.failed(
                         operation.at().note() + "; the new replica could not be removed again: " + why,
                         edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
             default ->
                 Advance.failed(
-                        task.adds() == null ? why : "the new replica is a voter, but the old replica could not be removed: " + why,
+                        task.adds() == null
+                                ? why
+                                : "the new replica is a voter, but the old replica could not be removed: " + why,
                         edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
         };
     }
@@ -59,12 +61,12 @@ final class ReplicaSteps implements Steps {
     private static Advance add(CatalogOperation operation, OfReplicas task, String node, Scene scene, Attempt attempt) {
         CatalogNode target = scene.catalog().nodes().get(node);
         if (target == null) {
-            return takingBack(operation, task, scene, "node " + node + " is no longer a member of the cluster");
+            return startRollback(operation, task, scene, "node " + node + " is no longer a member of the cluster");
         }
         Answer answer = attempt.heard(scene.actions().addReplica(task.shard(), node), scene.now());
         return switch (answer.state()) {
             case DONE -> added(operation, task, scene);
-            case REFUSED -> takingBack(operation, task, scene, answer.text());
+            case REFUSED -> startRollback(operation, task, scene, answer.text());
             default -> Advance.STAY;
         };
     }
@@ -76,7 +78,7 @@ final class ReplicaSteps implements Steps {
         return Advance.done("", edit -> stampMove(edit, task.shard(), scene.now()));
     }
 
-    private static Advance takingBack(CatalogOperation operation, OfReplicas task, Scene scene, String why) {
+    private static Advance startRollback(CatalogOperation operation, OfReplicas task, Scene scene, String why) {
         return Advance.to(operation.at().then(Phase.TAKE_BACK, scene.now()).noting(why), edit -> {
             CatalogNode target = task.adds() == null ? null : edit.node(task.adds());
             if (target != null) {
@@ -85,7 +87,7 @@ final class ReplicaSteps implements Steps {
         });
     }
 
-    private static Advance takeBack(
+    private static Advance rollBack(
             CatalogOperation operation, OfReplicas task, String node, Scene scene, Attempt attempt) {
         ReplicaState replica = scene.replica(task.shard(), node);
         if (replica != null && replica.voter()) {
@@ -120,19 +122,21 @@ final class ReplicaSteps implements Steps {
                 && scene.isUp(task.adds())
                 && !attempt.hasStalled(scene.settings().stallMillis(), scene.now());
         String added = able ? task.adds() : null;
-        String heir = null;
+        String transferTarget = null;
         if (node.equals(leader)) {
-            heir = added != null ? added : scene.heir(task.shard(), node);
-            if (heir == null) {
-                attempt.heard(Answer.later("the replica is the leader, and no other replica is ready to take over"), scene.now());
+            transferTarget = added != null ? added : scene.heir(task.shard(), node);
+            if (transferTarget == null) {
+                attempt.heard(
+                        Answer.later("the replica is the leader, and no other replica is ready to take over"),
+                        scene.now());
                 return Advance.STAY;
             }
-            if (!attempt.heard(scene.actions().transfer(task.shard(), heir), scene.now())
+            if (!attempt.heard(scene.actions().transfer(task.shard(), transferTarget), scene.now())
                     .isDone()) {
                 return Advance.STAY;
             }
         }
-        String successor = heir != null ? heir : added != null ? added : leader;
+        String successor = transferTarget != null ? transferTarget : added != null ? added : leader;
         Answer answer = attempt.heard(scene.actions().removeReplica(task.shard(), node), scene.now());
         return switch (answer.state()) {
             case DONE ->

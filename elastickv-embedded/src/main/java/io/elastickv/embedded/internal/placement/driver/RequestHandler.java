@@ -48,7 +48,7 @@ final class RequestHandler {
      */
     long known(Request request) {
         for (CatalogOperation running : catalog.running().values()) {
-            if (running.by().equals(CatalogOperation.OPERATOR) && isMeant(request, running.operation())) {
+            if (running.by().equals(CatalogOperation.OPERATOR) && matches(request, running.operation())) {
                 return running.id();
             }
         }
@@ -56,15 +56,15 @@ final class RequestHandler {
         for (PastOperation past : catalog.past()) {
             if (past.by().equals(CatalogOperation.OPERATOR)
                     && past.outcome() == PastOperation.Outcome.DONE
-                    && isMeant(request, past.operation())
-                    && isSo(request)) {
+                    && matches(request, past.operation())
+                    && isStillInEffect(request)) {
                 known = past.id();
             }
         }
         return known;
     }
 
-    private static boolean isMeant(Request request, Operation operation) {
+    private static boolean matches(Request request, Operation operation) {
         if (request instanceof Request.Split split && operation instanceof Operation.SplitShard one) {
             return one.shard() == split.shard()
                     && SplitSteps.run(one).first() == split.firstSlot()
@@ -82,7 +82,7 @@ final class RequestHandler {
     }
 
     /** Returns whether the cluster is still in the state that the request asks for. */
-    private boolean isSo(Request request) {
+    private boolean isStillInEffect(Request request) {
         if (request instanceof Request.Split split) {
             return catalog.shards().values().stream()
                     .anyMatch(shard -> shard.slots().first() == split.firstSlot() && shard.id() != split.shard());
@@ -132,7 +132,8 @@ final class RequestHandler {
         } else if (request instanceof Request.Transfer transfer) {
             String leader = scene.leaderOf(transfer.shard());
             if (leader == null) {
-                throw RefusedException.forNow("shard " + transfer.shard() + " has no leader at the moment; try again shortly");
+                throw RefusedException.forNow(
+                        "shard " + transfer.shard() + " has no leader at the moment; try again shortly");
             }
             return new Operation.TransferLeader(
                     transfer.shard(), shard(transfer.shard()).epoch(), leader, transfer.to());
@@ -162,15 +163,17 @@ final class RequestHandler {
             ObservedNode seen = scene.nodes().get(member.name());
             ObservedNode.Address moved = seen == null ? null : seen.moved();
             if (moved != null && (!moved.host().equals(member.host()) || moved.port() != member.port())) {
-                throw RefusedException.forNow("node " + member.name() + " has moved, and its new address is still being recorded; try again shortly");
+                throw RefusedException.forNow("node " + member.name()
+                        + " has moved, and its new address is still being recorded; try again shortly");
             }
         }
         CatalogNode known = catalog.nodes().get(join.name());
         if (known != null && !known.nodeId().equals(join.nodeId())) {
-            throw new RefusedException(
-                    "a node named " + join.name() + " is already a member with another data directory. If the joining node is that member and has lost its data, start"
-                            + " it under the address " + known.toMember().address()
-                            + ". Otherwise, drain the member first or choose another name");
+            throw new RefusedException("a node named " + join.name()
+                    + " is already a member with another data directory. If the joining node"
+                    + " is that member and has lost its data, start"
+                    + " it under the address " + known.toMember().address()
+                    + ". Otherwise, drain the member first or choose another name");
         }
         for (CatalogNode other : catalog.nodes().values()) {
             if (other.name().equals(join.name())) {
@@ -219,7 +222,8 @@ final class RequestHandler {
             return;
         }
         if (catalog.settings().automation() == Automation.OFF) {
-            throw new RefusedException("automation is OFF, so no replicas would move off the node; set automation to REPAIRS first");
+            throw new RefusedException(
+                    "automation is OFF, so no replicas would move off the node; set automation to REPAIRS first");
         }
         List<String> staying = catalog.nodes().values().stream()
                 .filter(other -> !other.name().equals(node.name()) && other.lifecycle() == Lifecycle.ACTIVE)
@@ -267,7 +271,8 @@ final class RequestHandler {
         CatalogSettings settings = catalog.settings();
         if (settings.replicationFactor() != set.replicas()) {
             edit.put(settings.withReplicationFactor(set.replicas()));
-            decisions.add("the replication factor changed from " + settings.replicationFactor() + " to " + set.replicas());
+            decisions.add(
+                    "the replication factor changed from " + settings.replicationFactor() + " to " + set.replicas());
         }
     }
 

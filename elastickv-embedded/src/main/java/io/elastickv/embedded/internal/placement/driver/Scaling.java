@@ -129,7 +129,10 @@ public final class Scaling {
     private Decision decide(boolean byLoad) {
         int count = active.size();
         if (within(policy.cooldown(), before.changedMillis(), now)) {
-            return nothing("the set of nodes changed recently, and the cooldown has not ended", before.highSinceMillis(), before.lowSinceMillis());
+            return nothing(
+                    "the set of nodes changed recently, and the cooldown has not ended",
+                    before.highSinceMillis(),
+                    before.lowSinceMillis());
         }
         if (count < least) {
             return addMissing();
@@ -168,7 +171,10 @@ public final class Scaling {
         int count = active.size();
         int wanted = Math.min(enough, policy.maxNodes());
         if (wanted <= count) {
-            return nothing(figures() + ", but the policy allows no more than " + policy.maxNodes() + " nodes", since, Memory.NOT);
+            return nothing(
+                    figures() + ", but the policy allows no more than " + policy.maxNodes() + " nodes",
+                    since,
+                    Memory.NOT);
         }
         if (now - since < policy.addAfter().toMillis()) {
             return nothing(figures() + ", for " + (now - since) / 1000 + " s", since, Memory.NOT);

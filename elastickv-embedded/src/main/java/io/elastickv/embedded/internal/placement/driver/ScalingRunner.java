@@ -41,7 +41,7 @@ public final class ScalingRunner {
     private final NodeProvisioner provisioner;
     private final Executor callbacks;
     private final long graceMillis;
-    private final Set<Long> told = ConcurrentHashMap.newKeySet();
+    private final Set<Long> notified = ConcurrentHashMap.newKeySet();
     private Scaling.Memory memory = Scaling.Memory.NONE;
     private String reason = "";
     private CompletableFuture<@Nullable Void> last = CompletableFuture.completedFuture(null);
@@ -85,7 +85,7 @@ public final class ScalingRunner {
             Drains drains,
             long now)
             throws CatalogException {
-        tellReleases(catalog, lately);
+        notifyReleases(catalog, lately);
         Automation automation = catalog.settings().automation();
         if (automation == Automation.OFF) {
             // Keep the times of the last request and change, because requested nodes may still be starting when
@@ -134,14 +134,14 @@ public final class ScalingRunner {
      * Notifies the application of released nodes. The releases are read from the catalog, so that the next driver
      * reports a release if the previous driver stopped before reporting it.
      */
-    private void tellReleases(CatalogState catalog, Predicate<PastOperation> lately) {
+    private void notifyReleases(CatalogState catalog, Predicate<PastOperation> lately) {
         for (PastOperation past : catalog.past()) {
             if (past.operation() instanceof Operation.ReleaseNode release
                     && past.outcome() == PastOperation.Outcome.DONE
                     && lately.test(past)
                     && !catalog.nodes().containsKey(release.node())
-                    && told.add(past.id())) {
-                call("nodeReleased", () -> provisioner.nodeReleased(release.node()), () -> told.remove(past.id()));
+                    && notified.add(past.id())) {
+                call("nodeReleased", () -> provisioner.nodeReleased(release.node()), () -> notified.remove(past.id()));
             }
         }
     }

@@ -26,8 +26,8 @@ import java.util.List;
 final class SplitSteps implements Steps {
 
     /**
-     * Returns the first slot that the next split moves to a new shard, or -1 if the shard owns exactly the range {@code
-     * run}.
+     * Returns the first slot that the next split moves to a new shard, or -1 if the shard owns exactly the range
+     * {@code run}.
      */
     static int cut(SlotRange owned, SlotRange run) {
         if (run.last() < owned.last()) {
@@ -79,7 +79,7 @@ final class SplitSteps implements Steps {
             return Advance.failed("there is no shard " + split.shard(), edit -> {});
         }
         CatalogShard whole = Steps.fence(parent, operation.at().epoch(), scene);
-        return whole == null ? Advance.STAY : givenUp(operation, whole, scene, why);
+        return whole == null ? Advance.STAY : aborted(operation, whole, scene, why);
     }
 
     @Override
@@ -87,7 +87,7 @@ final class SplitSteps implements Steps {
         return operation.at().phase() == Phase.SPLIT && operation.at().number() > 0;
     }
 
-    private Advance givenUp(CatalogOperation operation, CatalogShard whole, Scene scene, String why) {
+    private Advance aborted(CatalogOperation operation, CatalogShard whole, Scene scene, String why) {
         CatalogShard stamped = whole.with(whole.stamps().failed(scene.now()));
         return isHalfDone(operation)
                 ? Advance.failed("only one of two splits was completed: " + why, edit -> edit.put(stamped))
@@ -133,18 +133,18 @@ final class SplitSteps implements Steps {
         }
         SlotRange kept = new SlotRange(parent.slots().first(), piece(at).first() - 1);
         if (owned.epoch() == at.epoch() && owned.owns(kept)) {
-            return isSplit(operation, split, parent, kept, scene);
+            return recordSplit(operation, split, parent, kept, scene);
         }
         CatalogShard whole = Steps.fenced(parent, owned);
         return whole != null
-                ? givenUp(operation, whole, scene, Steps.whyFenced(operation))
+                ? aborted(operation, whole, scene, Steps.whyFenced(operation))
                 : Advance.failed(
                         "the shard is in epoch " + owned.epoch() + " and owns " + owned.slots()
                                 + ", but no known operation produced this state",
                         edit -> Steps.stampFailure(edit, parent.id(), scene.now()));
     }
 
-    private static Advance isSplit(
+    private static Advance recordSplit(
             CatalogOperation operation, Operation.SplitShard split, CatalogShard parent, SlotRange kept, Scene scene) {
         CatalogOperation.At at = operation.at();
         long now = scene.now();
@@ -184,7 +184,10 @@ final class SplitSteps implements Steps {
                 .findFirst()
                 .orElse(null);
         if (leader == null || subject == null) {
-            return Advance.done("the shard is split, but the leadership was not transferred because no shard owns exactly the requested slots", edit -> {});
+            return Advance.done(
+                    "the shard is split, but the leadership was not transferred because"
+                            + " no shard owns exactly the requested slots",
+                    edit -> {});
         }
         Answer answer = attempt.heard(scene.actions().transfer(subject.id(), leader), scene.now());
         return switch (answer.state()) {
@@ -199,7 +202,9 @@ final class SplitSteps implements Steps {
                 // The target node may not have applied the split yet, in which case its replica of the child does not
                 // exist. Retry until that explanation becomes unlikely.
                 yield attempt.hasStalled(scene.settings().settleMillis(), scene.now())
-                        ? Advance.done("the shard is split, but the leadership was not transferred: " + answer.text(), edit -> {})
+                        ? Advance.done(
+                                "the shard is split, but the leadership was not transferred: " + answer.text(),
+                                edit -> {})
                         : Advance.STAY;
             }
             default -> Advance.STAY;

@@ -97,7 +97,10 @@ final class Stepping {
             }
             return true;
         } catch (IllegalArgumentException e) {
-            LOG.error("the results of placement steps cannot be recorded because they would make the catalog inconsistent", e);
+            LOG.error(
+                    "the results of placement steps cannot be recorded"
+                            + " because they would make the catalog inconsistent",
+                    e);
             return false;
         }
     }
@@ -114,11 +117,13 @@ final class Stepping {
             throw new RefusedException("no operation " + id + " is running");
         }
         Attempt attempt = attempt(operation, scene.now());
-        Advance advance =
-                Steps.of(operation.operation()).giveUp(operation, scene, attempt, "an operator has abandoned the operation");
+        Advance advance = Steps.of(operation.operation())
+                .giveUp(operation, scene, attempt, "an operator has abandoned the operation");
         if (advance.stays()) {
             throw new RefusedException("operation " + id + " cannot be abandoned at its current step ("
-                    + operation.at().phase() + "): either the operation can only go forward, or it is not known yet whether it can be undone. Wait for it to finish, or try again later");
+                    + operation.at().phase()
+                    + "): either the operation can only go forward, or it is not known yet whether"
+                    + " it can be undone. Wait for it to finish, or try again later");
         }
         take(operation, advance, scene, edit, changes);
     }
@@ -141,11 +146,13 @@ final class Stepping {
                 return advance;
             }
             String why = STALLED + limit / 1000 + " s" + (attempt.text().isEmpty() ? "" : ": " + attempt.text());
-            advance =
-                    mayStillGoOn(steps, operation, scene) ? Advance.STAY : steps.giveUp(operation, scene, attempt, why);
+            advance = mayStillComplete(steps, operation, scene)
+                    ? Advance.STAY
+                    : steps.giveUp(operation, scene, attempt, why);
             if (advance.stays() && attempt.isFirstStall()) {
                 LOG.warn(
-                        "operation {} ({}) is stalled but cannot be aborted at its current step, so the driver keeps retrying: {}",
+                        "operation {} ({}) is stalled but cannot be aborted at its current step,"
+                                + " so the driver keeps retrying: {}",
                         operation.id(),
                         operation.operation().description(),
                         why);
@@ -164,12 +171,13 @@ final class Stepping {
         }
     }
 
-    private static boolean mayStillGoOn(Steps steps, CatalogOperation operation, Scene scene) {
+    private static boolean mayStillComplete(Steps steps, CatalogOperation operation, Scene scene) {
         DriverSettings settings = scene.settings();
         // Wait no longer than the grace period. After that, the replicas on lost nodes must be replaced, which is
         // impossible while this operation keeps the shards busy.
-        long patience = Math.min(settings.halfDoneMillis(), settings.planning().graceMillis());
-        return steps.isHalfDone(operation) && scene.now() - scene.tenure().seenSince(operation) < patience;
+        long maxWaitMillis =
+                Math.min(settings.halfDoneMillis(), settings.planning().graceMillis());
+        return steps.isHalfDone(operation) && scene.now() - scene.tenure().seenSince(operation) < maxWaitMillis;
     }
 
     private static Advance valid(Map.Entry<CatalogOperation, Advance> one, Scene scene) {

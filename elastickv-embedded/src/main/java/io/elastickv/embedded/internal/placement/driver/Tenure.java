@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  */
 final class Tenure {
 
-    private static final long LATELY_MILLIS = 600_000;
+    private static final long RECENT_MILLIS = 600_000;
 
     private final long sinceMillis;
     private final long formerMillis;
@@ -89,7 +89,7 @@ final class Tenure {
      * Returns whether the operation finished during this period, or finished before it but within the last ten minutes.
      */
     boolean hasJustEnded(PastOperation past, long now) {
-        return !foundEnded.contains(past.id()) || now - translate(past.endedMillis()) < LATELY_MILLIS;
+        return !foundEnded.contains(past.id()) || now - translate(past.endedMillis()) < RECENT_MILLIS;
     }
 
     private long translate(long stampMillis) {

@@ -19,43 +19,43 @@ import java.util.Optional;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link LoadTable} as applications see it. */
+/** Converts a {@link LoadTable} to the load types of the public API. */
 public final class LoadInfos {
 
     private LoadInfos() {}
 
     /**
-     * The loads of the catalog's shards and of the nodes that report.
+     * Returns the loads of the shards in the catalog and of the nodes that have reported.
      *
-     * @param nowMillis by the clock that the book goes by
-     * @param asOf for the answer
+     * @param nowMillis the current time on the clock that the table uses
+     * @param asOf the timestamp to put in the result
      */
-    public static ClusterLoads of(LoadTable book, CatalogState catalog, long nowMillis, Instant asOf) {
-        SortedMap<Integer, ShardLoadStats> shards = book.shards(nowMillis);
+    public static ClusterLoads of(LoadTable table, CatalogState catalog, long nowMillis, Instant asOf) {
+        SortedMap<Integer, ShardLoadStats> shards = table.shards(nowMillis);
         List<ShardLoadInfo> shardInfos = new ArrayList<>();
         catalog.shards().values().stream()
                 .sorted(Comparator.comparingInt(shard -> shard.slots().first()))
                 .forEach(shard -> shardInfos.add(of(shard, shards.get(shard.id()))));
-        return new ClusterLoads(asOf, nodes(book.nodes(nowMillis), catalog), shardInfos);
+        return new ClusterLoads(asOf, nodes(table.nodes(nowMillis), catalog), shardInfos);
     }
 
-    private static ShardLoadInfo of(CatalogShard shard, @Nullable ShardLoadStats figures) {
-        if (figures == null) {
+    private static ShardLoadInfo of(CatalogShard shard, @Nullable ShardLoadStats stats) {
+        if (stats == null) {
             return new ShardLoadInfo(
                     shard.id(), List.of(shard.slots()), Optional.empty(), 0, 0, 0, 0, 0, 0, 0, List.of());
         }
         return new ShardLoadInfo(
                 shard.id(),
                 List.of(shard.slots()),
-                Optional.ofNullable(figures.leader()),
-                figures.readsPerSecond(),
-                figures.writesPerSecond(),
-                figures.bytesPerSecond(),
-                figures.applyNanosPerSecond() / 1e9,
-                figures.steadyOpsPerSecond(),
-                figures.entries(),
-                figures.sizeBytes(),
-                keys(shard, figures.hotKeys()));
+                Optional.ofNullable(stats.leader()),
+                stats.readsPerSecond(),
+                stats.writesPerSecond(),
+                stats.bytesPerSecond(),
+                stats.applyNanosPerSecond() / 1e9,
+                stats.steadyOpsPerSecond(),
+                stats.entries(),
+                stats.sizeBytes(),
+                keys(shard, stats.hotKeys()));
     }
 
     private static List<HotKeyInfo> keys(CatalogShard shard, List<HotKey> hot) {

@@ -4,13 +4,13 @@ import io.elastickv.embedded.internal.shard.MeterReading;
 import java.util.List;
 
 /**
- * What a node says each second of what its replicas have to do.
+ * The report that a node sends once per second about the load on its replicas.
  *
  * @param node the node's name
- * @param wallMillis the node's clock when it was made
- * @param freeBytes how much its disk has room for; {@link Long#MAX_VALUE} if unknown
- * @param utilization which part of its capacity is in use, from 0 to 1; NaN if unknown
- * @param replicas its replicas
+ * @param wallMillis the time at which the report was created, on the node's clock
+ * @param freeBytes the node's free disk space, or {@link Long#MAX_VALUE} if unknown
+ * @param utilization the fraction of the node's capacity that is in use, from 0 to 1, or NaN if unknown
+ * @param replicas the node's replicas
  */
 public record LoadReport(String node, long wallMillis, long freeBytes, double utilization, List<Replica> replicas) {
 
@@ -19,15 +19,16 @@ public record LoadReport(String node, long wallMillis, long freeBytes, double ut
     }
 
     /**
-     * A replica.
+     * The part of a report that describes one replica.
      *
-     * @param shard its shard
-     * @param term its term; of two that say that they lead, the one with the larger term does
-     * @param leads whether it leads
-     * @param caughtUp whether it has all but the newest of what it knows to be committed
-     * @param entries how many entries it has
-     * @param sizeBytes how much another replica would have to fetch from it
-     * @param reading its meter
+     * @param shard the id of the replica's shard
+     * @param term the replica's Raft term; if two replicas claim to be the leader, the replica with the higher term is
+     *     the leader
+     * @param leads whether the replica is the leader
+     * @param caughtUp whether the replica lacks at most the newest of the entries that it knows to be committed
+     * @param entries the number of key-value entries in the replica
+     * @param sizeBytes the number of bytes that a new replica would have to fetch from this replica
+     * @param reading the replica's measured load
      */
     public record Replica(
             int shard,

@@ -10,13 +10,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A {@link LoadReport} as bytes: a version, then varints. Rates are in hundredths, those of slots in tenths; a slot is
- * the distance to the one before. A slot with less than a tenth of an operation per second is left out, so a report is
- * as long as its node is busy: 50 KB for one that has load on 10,000 slots.
+ * Encodes and decodes a {@link LoadReport} as a version byte followed mainly by varints. A replica's rates are stored
+ * in hundredths, and the rates of slots in tenths. Each slot is stored as its distance from the previous slot. Slots
+ * whose rates round to zero are omitted, so the size of a report depends on the number of busy slots. A report with
+ * 10,000 busy slots takes 50 KB.
  *
- * <p>Version 1 reads two bits of a replica's flags, and nothing behind the last replica. The other six bits say how
- * much of the node's capacity is in use, of each replica the same: so nodes that know nothing of it read what they
- * always did.
+ * <p>The original decoder of version 1 reads only two bits of a replica's flags and accepts no data after the last
+ * replica. The node's utilization is therefore stored in the other six bits, with the same value for every replica.
+ * Nodes that do not know about the utilization can still read the report.
  */
 public final class LoadReportCodec {
 
@@ -24,8 +25,8 @@ public final class LoadReportCodec {
     private static final int LEADS = 1;
     private static final int CAUGHT_UP = 2;
     /**
-     * Where in the flags the use of the capacity is: 0 if unknown, otherwise 1 and how many of {@link #USE_STEPS} it
-     * is.
+     * The position of the utilization in the flags. The field is 0 if the utilization is unknown. Otherwise, the field
+     * is 1 plus the utilization scaled to {@link #USE_STEPS}.
      */
     private static final int USE_SHIFT = 2;
 
@@ -38,7 +39,7 @@ public final class LoadReportCodec {
 
     private LoadReportCodec() {}
 
-    /** As bytes. */
+    /** Returns the encoded form of the report. */
     public static byte[] encode(LoadReport report) {
         return ByteWriter.encode(out -> write(report, out));
     }
@@ -77,21 +78,21 @@ public final class LoadReportCodec {
         putRate(out, reading.writeBytesPerSecond(), 100);
         putRate(out, reading.applyNanosPerSecond(), 100);
         int[] slots = reading.slots();
-        int worthIt = 0;
+        int reportable = 0;
         for (int i = 0; i < slots.length; i++) {
-            worthIt += isWorthIt(reading, i) ? 1 : 0;
+            reportable += hasReportableLoad(reading, i) ? 1 : 0;
         }
-        out.putVarint(worthIt);
+        out.putVarint(reportable);
         int before = 0;
         for (int i = 0; i < slots.length; i++) {
-            if (isWorthIt(reading, i)) {
+            if (hasReportableLoad(reading, i)) {
                 out.putVarint(slots[i] - before);
                 before = slots[i];
                 putRate(out, reading.slotReads()[i], 10);
                 putRate(out, reading.slotWrites()[i], 10);
             }
         }
-        List<MeterReading.Key> keys = worthTelling(reading.hotKeys());
+        List<MeterReading.Key> keys = hottestPerSlot(reading.hotKeys());
         out.putVarint(keys.size());
         for (MeterReading.Key key : keys) {
             out.putVarint(key.slot());
@@ -100,29 +101,29 @@ public final class LoadReportCodec {
         }
     }
 
-    private static boolean isWorthIt(MeterReading reading, int i) {
+    private static boolean hasReportableLoad(MeterReading reading, int i) {
         return reading.slotReads()[i] >= 0.05 || reading.slotWrites()[i] >= 0.05;
     }
 
-    /** The hottest ones of each slot; they come ordered. */
-    private static List<MeterReading.Key> worthTelling(List<MeterReading.Key> keys) {
-        List<MeterReading.Key> told = new ArrayList<>();
+    /** Returns the hottest few keys of each slot. The input must be grouped by slot, with the hottest keys first. */
+    private static List<MeterReading.Key> hottestPerSlot(List<MeterReading.Key> keys) {
+        List<MeterReading.Key> hottest = new ArrayList<>();
         int slot = -1;
         int ofSlot = 0;
         for (MeterReading.Key key : keys) {
             ofSlot = key.slot() == slot ? ofSlot + 1 : 1;
             slot = key.slot();
             if (ofSlot <= KEYS_PER_SLOT) {
-                told.add(key);
+                hottest.add(key);
             }
         }
-        return told;
+        return hottest;
     }
 
     /**
-     * Reads what {@link #encode} gave.
+     * Decodes the output of {@link #encode}.
      *
-     * @throws IllegalArgumentException if it is damaged or of another version
+     * @throws IllegalArgumentException if the bytes are corrupt or have an unsupported format version
      */
     public static LoadReport decode(byte[] bytes) {
         return ByteReader.decode("a load report", bytes, in -> read(in.expectVersion(VERSION)));
@@ -165,7 +166,7 @@ public final class LoadReportCodec {
         for (int i = 0; i < count; i++) {
             int step = in.getVarint(KeySlot.COUNT - 1);
             if (step == 0 && i > 0) {
-                throw new IllegalArgumentException("slot " + slot + " comes twice");
+                throw new IllegalArgumentException("slot " + slot + " occurs twice");
             }
             slot += step;
             slots[i] = slot;
@@ -173,7 +174,7 @@ public final class LoadReportCodec {
             writes[i] = getRate(in, 10);
         }
         if (slot >= KeySlot.COUNT) {
-            throw new IllegalArgumentException("slot " + slot);
+            throw new IllegalArgumentException("slot " + slot + " is out of range");
         }
         int keyCount = in.getCount(3);
         List<MeterReading.Key> keys = new ArrayList<>(keyCount);

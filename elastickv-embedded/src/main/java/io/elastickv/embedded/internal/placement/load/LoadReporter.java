@@ -6,19 +6,19 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Makes a node's reports: once a second, by one caller at a time. */
+/** Creates a node's load reports. Call {@link #report} once per second, from one thread at a time. */
 public final class LoadReporter {
 
     /**
-     * A replica of the node.
+     * A local replica and its load meter.
      *
-     * @param shard its shard
-     * @param term its term
-     * @param leads whether it leads
-     * @param caughtUp whether it has all but the newest of what it knows to be committed
-     * @param entries how many entries it has
-     * @param sizeBytes how much another replica would have to fetch
-     * @param meter its meter
+     * @param shard the id of the replica's shard
+     * @param term the replica's Raft term
+     * @param leads whether the replica is the leader
+     * @param caughtUp whether the replica lacks at most the newest of the entries that it knows to be committed
+     * @param entries the number of key-value entries in the replica
+     * @param sizeBytes the number of bytes that a new replica would have to fetch
+     * @param meter the replica's load meter
      */
     public record Metered(
             int shard, long term, boolean leads, boolean caughtUp, long entries, long sizeBytes, LoadMeter meter) {}
@@ -30,13 +30,13 @@ public final class LoadReporter {
     private final LongSupplier nanoClock;
 
     /**
-     * For a node.
+     * Creates a reporter for a node. The suppliers are called for every report.
      *
-     * @param node its name
-     * @param replicas asked for each report
-     * @param freeBytes how much the node's disk has room for; asked for each report
-     * @param utilization which part of the node's capacity is in use, NaN if unknown; asked for each report
-     * @param nanoClock the monotonic time
+     * @param node the node's name
+     * @param replicas supplies the node's current replicas
+     * @param freeBytes supplies the node's free disk space
+     * @param utilization supplies the fraction of the node's capacity that is in use, or NaN if unknown
+     * @param nanoClock supplies the monotonic time in nanoseconds
      */
     public LoadReporter(
             String node,
@@ -52,9 +52,9 @@ public final class LoadReporter {
     }
 
     /**
-     * Ends a window of all meters and tells what they say.
+     * Closes the current measurement window of every meter and returns a report with the readings.
      *
-     * @param nowMillis the node's clock
+     * @param nowMillis the current time on the node's wall clock
      */
     public LoadReport report(long nowMillis) {
         long nowNanos = nanoClock.getAsLong();

@@ -16,23 +16,25 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest load reports of all nodes. Kept where the driver is; a new one knows everything again as soon as each node
- * has reported once, but for how long shards have been cold. Whatever a silent node said last counts until it is
- * forgotten. Thread-safe. It reads no clock.
+ * The latest load report of each node, kept on the node that runs the placement driver. A new table is complete as soon
+ * as every node has reported once, except that the table cannot know how long a shard has already been cold. A node's
+ * last report remains valid for {@link #SILENT_MILLIS}.
+ *
+ * <p>This class is thread-safe. It reads no clock, so callers pass the current time.
  */
 public final class LoadTable {
 
     /**
-     * A node that missed so many reports in a row has something to do with its silence; what it said is not true any
-     * more.
+     * The age at which a report expires. A node that has missed so many consecutive reports probably has a problem, so
+     * its last report is not trustworthy.
      */
     public static final long SILENT_MILLIS = 5_000;
 
     private static final int VERSION = 1;
     private static final int MAX_REPORT_BYTES = 16 << 20;
 
-    private record Heard(LoadReport report, long atMillis, Map<Integer, Boolean> caughtUp) {
-        Heard(LoadReport report, long atMillis) {
+    private record Received(LoadReport report, long atMillis, Map<Integer, Boolean> caughtUp) {
+        Received(LoadReport report, long atMillis) {
             this(report, atMillis, new HashMap<>());
             report.replicas().forEach(replica -> caughtUp.put(replica.shard(), replica.caughtUp()));
         }
@@ -40,51 +42,51 @@ public final class LoadTable {
 
     private final PlanSettings.Costs costs;
     private final double coldOpsPerSecond;
-    private final Map<String, Heard> byNode = new TreeMap<>();
+    private final Map<String, Received> byNode = new TreeMap<>();
     private final Map<Integer, Long> coldSince = new HashMap<>();
-    /** The sums of what is in {@link #byNode}, until that changes. */
-    private @Nullable SortedMap<Integer, ShardLoadStats> figures;
+    /** The cached per-shard statistics, or null if {@link #byNode} has changed since they were computed. */
+    private @Nullable SortedMap<Integer, ShardLoadStats> cachedStats;
 
     /**
-     * Without any report.
+     * Creates an empty table.
      *
-     * @param costs what a load costs a node
-     * @param coldOpsPerSecond below this a shard is cold
+     * @param costs the weights that convert a load into a cost
+     * @param coldOpsPerSecond the rate below which a shard is cold
      */
     public LoadTable(PlanSettings.Costs costs, double coldOpsPerSecond) {
         this.costs = costs;
         this.coldOpsPerSecond = coldOpsPerSecond;
     }
 
-    /** As the planner has it by default. */
+    /** Creates an empty table with the planner's default settings. */
     public LoadTable() {
         this(PlanSettings.DEFAULT.costs(), PlanSettings.DEFAULT.merging().coldOpsPerSecond());
     }
 
     /**
-     * Takes a report. One that was overtaken by a later one of the same node is ignored.
+     * Records a report. The report is ignored if a newer report from the same node has already arrived.
      *
-     * @param nowMillis by the clock that all other calls go by
+     * @param nowMillis the current time, on the same clock as in all other calls
      */
     public synchronized void heard(LoadReport report, long nowMillis) {
-        Heard before = byNode.get(report.node());
+        Received before = byNode.get(report.node());
         boolean overtaken = before != null
                 && report.wallMillis() < before.report.wallMillis()
-                && nowMillis - before.atMillis < SILENT_MILLIS; // otherwise its clock was set back
+                && nowMillis - before.atMillis < SILENT_MILLIS; // after that, assume that the node's clock was set back
         if (!overtaken) {
-            byNode.put(report.node(), new Heard(report, nowMillis));
-            figures = null;
+            byNode.put(report.node(), new Received(report, nowMillis));
+            cachedStats = null;
         }
     }
 
-    /** Forgets everything, for example because the driver is somewhere else now. */
+    /** Discards all reports and cold times, for example because the placement driver has moved to another node. */
     public synchronized void clear() {
         byNode.clear();
         coldSince.clear();
-        figures = null;
+        cachedStats = null;
     }
 
-    /** What the planner wants to know. */
+    /** Returns the loads as input for the planner. */
     public synchronized Loads loads(long nowMillis) {
         Map<Integer, ShardLoad> loads = new HashMap<>();
         for (ShardLoadStats shard : shards(nowMillis).values()) {
@@ -114,33 +116,33 @@ public final class LoadTable {
         return coldSince.computeIfAbsent(shard.shard(), unseen -> nowMillis);
     }
 
-    /** How much a new replica of each shard would have to fetch. */
+    /** Returns the number of bytes that a new replica of each shard would have to fetch, by shard id. */
     public synchronized Map<Integer, Long> sizes(long nowMillis) {
         Map<Integer, Long> sizes = new HashMap<>();
         shards(nowMillis).values().forEach(shard -> sizes.put(shard.shard(), shard.sizeBytes()));
         return sizes;
     }
 
-    /** The shards of which anything is known, by number. */
+    /** Returns the statistics of every shard that occurs in a report, by shard id. */
     public synchronized SortedMap<Integer, ShardLoadStats> shards(long nowMillis) {
-        forgetSilent(nowMillis);
-        SortedMap<Integer, ShardLoadStats> known = figures;
+        removeExpired(nowMillis);
+        SortedMap<Integer, ShardLoadStats> known = cachedStats;
         if (known == null) {
-            SortedMap<Integer, List<ShardLoadStats.Told>> told = new TreeMap<>();
+            SortedMap<Integer, List<ShardLoadStats.Told>> reports = new TreeMap<>();
             byNode.forEach((node, heard) -> heard.report
                     .replicas()
-                    .forEach(replica -> told.computeIfAbsent(replica.shard(), unseen -> new ArrayList<>())
+                    .forEach(replica -> reports.computeIfAbsent(replica.shard(), unseen -> new ArrayList<>())
                             .add(new ShardLoadStats.Told(node, replica))));
             known = new TreeMap<>();
-            for (Map.Entry<Integer, List<ShardLoadStats.Told>> shard : told.entrySet()) {
+            for (Map.Entry<Integer, List<ShardLoadStats.Told>> shard : reports.entrySet()) {
                 known.put(shard.getKey(), ShardLoadStats.of(shard.getKey(), shard.getValue()));
             }
-            figures = known;
+            cachedStats = known;
         }
         return new TreeMap<>(known);
     }
 
-    /** The nodes that report, by name. */
+    /** Returns the statistics of every node that has reported recently, by node name. */
     public synchronized SortedMap<String, NodeLoadStats> nodes(long nowMillis) {
         SortedMap<Integer, ShardLoadStats> shards = shards(nowMillis);
         SortedMap<String, NodeLoadStats> nodes = new TreeMap<>();
@@ -148,24 +150,24 @@ public final class LoadTable {
         return nodes;
     }
 
-    /** How much more {@code node} can store; {@link Long#MAX_VALUE} if it has not said so. */
+    /** Returns the free disk space of {@code node}, or {@link Long#MAX_VALUE} if there is no recent report. */
     public synchronized long freeBytes(String node, long nowMillis) {
-        forgetSilent(nowMillis);
-        Heard heard = byNode.get(node);
+        removeExpired(nowMillis);
+        Received heard = byNode.get(node);
         return heard == null ? Long.MAX_VALUE : heard.report.freeBytes();
     }
 
     /**
-     * Whether the replica of {@code shard} on {@code node} says that it has all but the newest; null if it says
-     * nothing.
+     * Returns whether the replica of {@code shard} on {@code node} reports that it has caught up, or null if there is
+     * no recent report for that replica.
      */
     public synchronized @Nullable Boolean caughtUp(String node, int shard, long nowMillis) {
-        forgetSilent(nowMillis);
-        Heard heard = byNode.get(node);
+        removeExpired(nowMillis);
+        Received heard = byNode.get(node);
         return heard == null ? null : heard.caughtUp.get(shard);
     }
 
-    /** The operations per second of each slot. */
+    /** Returns the operations per second of every slot, indexed by slot. */
     public synchronized double[] slotLoads(long nowMillis) {
         double[] loads = new double[KeySlot.COUNT];
         for (ShardLoadStats shard : shards(nowMillis).values()) {
@@ -178,19 +180,19 @@ public final class LoadTable {
         return loads;
     }
 
-    private void forgetSilent(long nowMillis) {
+    private void removeExpired(long nowMillis) {
         if (byNode.values().removeIf(heard -> nowMillis - heard.atMillis > SILENT_MILLIS)) {
-            figures = null;
+            cachedStats = null;
         }
     }
 
-    // ---- for whoever asks from another node
+    // The following methods copy the table to another node.
 
-    /** All reports as bytes, for {@link #decode} on another node. */
+    /** Encodes all reports, so that another node can {@link #decode} them. */
     public synchronized byte[] encode(long nowMillis) {
-        forgetSilent(nowMillis);
+        removeExpired(nowMillis);
         List<Writable> reports = new ArrayList<>();
-        for (Heard heard : byNode.values()) {
+        for (Received heard : byNode.values()) {
             byte[] report = LoadReportCodec.encode(heard.report);
             reports.add(out ->
                     out.putVarint(Math.max(0, nowMillis - heard.atMillis)).putBytes(report));
@@ -200,24 +202,24 @@ public final class LoadTable {
     }
 
     /**
-     * A book with the reports that {@link #encode} gave, for figures, not for plans: it does not know since when shards
-     * are cold.
+     * Returns a table with the reports that {@link #encode} wrote. The table is suitable for statistics but not for
+     * planning, because it does not know how long shards have been cold.
      *
-     * @param nowMillis by the clock that calls of the new book go by
-     * @throws IllegalArgumentException if it is damaged or of another version
+     * @param nowMillis the current time on the clock that the new table will use
+     * @throws IllegalArgumentException if the bytes are corrupt or have an unsupported format version
      */
     public static LoadTable decode(byte[] bytes, long nowMillis) {
         return ByteReader.decode("loads", bytes, in -> {
             in.expectVersion(VERSION);
-            LoadTable book = new LoadTable();
+            LoadTable table = new LoadTable();
             int count = in.getCount(2);
             for (int i = 0; i < count; i++) {
                 long age = in.getNonNegative();
-                book.heard(
+                table.heard(
                         LoadReportCodec.decode(in.getBytes(MAX_REPORT_BYTES)),
                         nowMillis - Math.min(age, SILENT_MILLIS));
             }
-            return book;
+            return table;
         });
     }
 }

@@ -5,18 +5,18 @@ import io.elastickv.embedded.internal.shard.MeterReading;
 import java.util.Map;
 
 /**
- * What a node says of itself.
+ * The load of a node, derived from its latest report.
  *
- * @param node its name
- * @param readsPerSecond reads that its replicas served
- * @param writesPerSecond writes of the shards that it leads
- * @param bytesPerSecond bytes read, and written by the shards that it leads
- * @param cost what all that costs it, in nanoseconds of a core per second, applying included
- * @param leaders how many shards it leads
- * @param replicas how many replicas it has
- * @param storedBytes about how much these have
- * @param freeBytes how much its disk has room for; {@link Long#MAX_VALUE} if unknown
- * @param heardMillis when it was last heard
+ * @param node the node's name
+ * @param readsPerSecond the rate of reads that the node's replicas serve
+ * @param writesPerSecond the rate of writes to the shards that the node leads
+ * @param bytesPerSecond the rate of bytes read from the node's replicas and written to the shards that the node leads
+ * @param cost the total cost of the load, including applying log entries, in CPU nanoseconds per second
+ * @param leaders the number of shards that the node leads
+ * @param replicas the number of replicas on the node
+ * @param storedBytes the approximate total size of the node's replicas
+ * @param freeBytes the node's free disk space, or {@link Long#MAX_VALUE} if unknown
+ * @param heardMillis the time at which the latest report arrived
  */
 public record NodeLoadStats(
         String node,
@@ -30,7 +30,12 @@ public record NodeLoadStats(
         long freeBytes,
         long heardMillis) {
 
-    /** Of what a node reports, but for what its replicas are catching up with; {@code shards} are of all reports. */
+    /**
+     * Computes a node's statistics from its report. Each replica's writes are scaled to the shard's write rate, so that
+     * the work of catching up is excluded.
+     *
+     * @param shards the per-shard statistics, computed from the reports of all nodes
+     */
     static NodeLoadStats of(
             LoadReport report, Map<Integer, ShardLoadStats> shards, PlanSettings.Costs costs, long heardMillis) {
         double reads = 0;

@@ -12,21 +12,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the reports of all its replicas say of a shard: reads are the sum of what each served; writes, which all of them
- * applied, are those of the replica that has the middle one of all figures. One that has just caught up has applied in
- * a second what others had in minutes, and may lead already.
+ * The load of a shard, combined from the reports of all its replicas.
  *
- * @param shard its number
- * @param leader the node that leads it, null if none says so
- * @param readsPerSecond reads
- * @param writesPerSecond writes
- * @param steadyOpsPerSecond both, over about half a minute
- * @param bytesPerSecond bytes read and written
- * @param applyNanosPerSecond how long one replica applies
- * @param entries how many entries it has
- * @param sizeBytes how much a new replica has to fetch
- * @param slots operations per second by slot
- * @param hotKeys the keys that stand out, the hottest first
+ * <p>The read rate is the sum of the replicas' read rates. All replicas apply the same writes, so the write rate is the
+ * median of the replicas' write rates. The leader's rate alone would be unreliable. A replica that has just caught up
+ * has applied minutes of writes in one second, and that replica may already be the leader.
+ *
+ * @param shard the shard's id
+ * @param leader the name of the leader's node, or null if no replica reports that it is the leader
+ * @param readsPerSecond the rate of reads
+ * @param writesPerSecond the rate of writes
+ * @param steadyOpsPerSecond the rate of reads and writes, averaged over about 30 seconds
+ * @param bytesPerSecond the rate of bytes read and written
+ * @param applyNanosPerSecond the time that one replica spends applying log entries, in nanoseconds per second
+ * @param entries the number of key-value entries in the shard
+ * @param sizeBytes the number of bytes that a new replica has to fetch
+ * @param slots the operations per second of each slot
+ * @param hotKeys the keys that receive a large share of their slot's operations, hottest first
  */
 public record ShardLoadStats(
         int shard,
@@ -41,39 +43,40 @@ public record ShardLoadStats(
         SlotLoads slots,
         List<HotKey> hotKeys) {
 
-    /** Reads and writes. */
+    /** Returns the combined rate of reads and writes. */
     public double opsPerSecond() {
         return readsPerSecond + writesPerSecond;
     }
 
-    /** A replica and where it is. */
+    /** A replica's report and the node that sent it. */
     record Told(String node, LoadReport.Replica replica) {}
 
     private record KeyOfSlot(int slot, Bytes key) {}
 
-    /** Of what was told of one shard's replicas, at least one. */
-    static ShardLoadStats of(int shard, List<Told> told) {
-        Told first = told.stream()
+    /** Combines the reports of one shard's replicas. The list must not be empty. */
+    static ShardLoadStats of(int shard, List<Told> reports) {
+        Told first = reports.stream()
                 .max(Comparator.comparing((Told each) -> each.replica().leads())
                         .thenComparing(each -> each.replica().term())
                         .thenComparing(each -> each.replica().reading().writesPerSecond())
                         .thenComparing(Told::node))
                 .orElseThrow();
         LoadReport.Replica leader = first.replica();
-        MeterReading writes = writes(told, leader);
+        MeterReading writes = writes(reports, leader);
         double reads = 0;
         double steady = writes.steadyWritesPerSecond();
         double bytes = writes.writeBytesPerSecond();
         SlotLoads slots = SlotLoads.UNKNOWN;
         Map<KeyOfSlot, Double> keys = new HashMap<>();
-        for (Told each : told) {
+        for (Told each : reports) {
             MeterReading reading = each.replica().reading();
             reads += reading.readsPerSecond();
             steady += reading.steadyReadsPerSecond();
             bytes += reading.readBytesPerSecond();
             SlotLoads here = SlotLoads.of(reading.slots(), reading.slotReads());
             if (each.node().equals(first.node()) && reading.slots().length > 0) {
-                // Otherwise it does not tell of slots on purpose, as it does not know their keys yet.
+                // A leader that reports no slots does so deliberately, because it has not identified their hot keys
+                // yet. The writes per slot are omitted in that case.
                 here = here.plus(SlotLoads.of(writes.slots(), writes.slotWrites()));
             }
             slots = slots.plus(here);
@@ -96,13 +99,16 @@ public record ShardLoadStats(
                 hotKeys(keys, slots));
     }
 
-    /** Of three or more the middle one, otherwise the leader's. */
-    private static MeterReading writes(List<Told> told, LoadReport.Replica leader) {
-        if (told.size() < 3) {
+    /**
+     * Returns the reading with the median write rate, or the leader's reading if fewer than three replicas have
+     * reported.
+     */
+    private static MeterReading writes(List<Told> reports, LoadReport.Replica leader) {
+        if (reports.size() < 3) {
             return leader.reading();
         }
         List<MeterReading> readings = new ArrayList<>(
-                told.stream().map(each -> each.replica().reading()).toList());
+                reports.stream().map(each -> each.replica().reading()).toList());
         readings.sort(Comparator.comparingDouble(MeterReading::writesPerSecond));
         return readings.get(readings.size() / 2);
     }

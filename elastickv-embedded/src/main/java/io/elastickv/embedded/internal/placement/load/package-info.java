@@ -1,4 +1,4 @@
-/** What nodes report of their loads each second, and how the leader of the catalog puts the reports together. */
+/** The load reports that nodes send once per second, and their aggregation on the leader of the catalog. */
 @NullMarked
 package io.elastickv.embedded.internal.placement.load;
 

@@ -1,11 +1,17 @@
 package io.elastickv.embedded.internal.placement.plan;
 
-/** The kill switch: how much of a {@link Plan} may be carried out without an operator. */
+/**
+ * Determines which operations of a {@link Plan} may start without an operator. This setting is the planner's kill
+ * switch.
+ */
 public enum Automation {
-    /** Nothing. A plan still says what would be done. */
+    /** No operation starts automatically. The plan still lists the operations that would otherwise start. */
     OFF,
-    /** What keeps the data safe and what an operator asked for: repairs, changed replication factors, zones, drains. */
+    /**
+     * Only operations that protect the data or that follow from an operator's request start automatically. These
+     * operations repair shards, apply a changed replication factor, spread replicas over zones, and drain nodes.
+     */
     REPAIRS,
-    /** All: also splits, merges and balancing. */
+    /** All operations start automatically, including splits, merges and balancing. */
     ALL
 }

@@ -3,11 +3,10 @@ package io.elastickv.embedded.internal.placement.plan;
 import java.util.List;
 
 /**
- * What the planner sees of the catalog: one moment of it. Its lists may be in any order; the plan does not depend on
- * it.
+ * A consistent snapshot of the catalog, as input for the planner. The order of the lists does not affect the plan.
  *
  * @param nodes the nodes that store data
- * @param running the operations that have not ended
+ * @param running the operations in progress
  */
 public record CatalogView(
         List<NodeState> nodes, List<ShardState> shards, List<RunningOperation> running, PlanSettings settings) {

@@ -2,22 +2,22 @@ package io.elastickv.embedded.internal.placement.plan;
 
 import io.elastickv.api.SlotRange;
 
-/** Figures in reasons. */
+/** Formats numbers and slot ranges for the reasons that operators read. */
 public final class Descriptions {
 
     private Descriptions() {}
 
-    /** A share of a mean, with two decimals. */
+    /** Formats a multiple of a mean with up to two decimals. */
     static String share(double value) {
         return Double.toString(Math.round(value * 100) / 100.0);
     }
 
-    /** A part in percent. */
+    /** Formats a fraction as a percentage. */
     static String percent(double part) {
         return Math.round(part * 100) + " %";
     }
 
-    /** A size. */
+    /** Formats a size in B, KiB or MiB. */
     static String bytes(long bytes) {
         if (bytes < 10 << 10) {
             return bytes + " B";
@@ -28,12 +28,12 @@ public final class Descriptions {
         return (bytes >> 20) + " MiB";
     }
 
-    /** A number, rounded. */
+    /** Formats a number as the nearest integer. */
     static String count(double value) {
         return Long.toString(Math.round(value));
     }
 
-    /** Such as "slot 7" or "slots 7-9". */
+    /** Formats a slot range, for example as "slot 7" or "slots 7-9". */
     public static String slots(SlotRange range) {
         return (range.size() == 1 ? "slot " : "slots ") + range(range);
     }

@@ -1,9 +1,16 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Empties nodes that are to leave, so that no request fails: first all leaderships are handed over, which costs nothing
- * and takes the node out of the callers' way; then its replicas move, each only while its shard has a quorum; then the
- * node is told that it may go. A shard that nobody else could lead moves with its leadership, last.
+ * Empties draining nodes without causing requests to fail. A drain has three stages:
+ *
+ * <ol>
+ *   <li>The node transfers all its leaderships. Transfers are cheap, and they route the clients' requests away from the
+ *       node.
+ *   <li>The node's replicas move to other nodes. A replica moves only while its shard has a quorum.
+ *   <li>The node is released and may shut down.
+ * </ol>
+ *
+ * <p>If no other replica can lead a shard, the leadership moves together with the replica in the second stage.
  */
 final class DrainRule {
 
@@ -33,34 +40,37 @@ final class DrainRule {
         if (shards.countOn(node) == 0) {
             release(node);
         } else if (nodes.isUp(node)) {
-            int leading = handOver(node);
+            int leading = transferLeaderships(node);
             if (leading > 0) {
                 round.leave(
                         RULE,
                         "node " + nodes.name(node),
-                        "its replicas move once its leaderships are handed over, " + leading + " are left");
+                        "the node's replicas move after its leaderships are transferred; " + leading + " are left");
             } else {
                 moveReplicas(node);
             }
         } else if (!nodes.isLost(node)) {
-            round.leave(RULE, "node " + nodes.name(node), "it drains, but does not answer just now");
+            round.leave(RULE, "node " + nodes.name(node), "the node is draining, but does not answer at the moment");
         }
     }
 
-    /** Hands over what it can; how many leaderships the node still has that somebody else could have. */
-    private int handOver(int node) {
+    /**
+     * Plans as many leadership transfers as possible. Returns the number of shards that the node still leads and that
+     * another replica could lead.
+     */
+    private int transferLeaderships(int node) {
         int left = 0;
         for (int i = 0; i < shards.countOn(node); i++) {
             int shard = shards.on(node, i);
             if (shards.leader[shard] != node) {
                 continue;
             }
-            int to = heir(shard, node);
+            int to = chooseNextLeader(shard, node);
             if (to == NodeTable.UNKNOWN) {
                 continue;
             }
             if (!round.isFree(shard) && !shards.busy[shard]) {
-                continue; // it failed a moment ago: the others do not wait for it
+                continue; // an operation on this shard failed recently; do not delay the other shards for it
             }
             left++;
             if (round.isFree(shard) && round.roomFor(RULE, shard)) {
@@ -68,14 +78,14 @@ final class DrainRule {
                         RULE,
                         shard,
                         to,
-                        nodes.name(node) + " drains; " + nodes.name(to)
-                                + " has the least to do of its replicas' nodes");
+                        nodes.name(node) + " is draining, and " + nodes.name(to)
+                                + " is the least loaded node that can lead the shard");
             }
         }
         return left;
     }
 
-    private int heir(int shard, int node) {
+    private int chooseNextLeader(int shard, int node) {
         int best = NodeTable.UNKNOWN;
         for (int i = 0; i < shards.replicaCount(shard); i++) {
             int other = shards.node(shard, i);
@@ -99,7 +109,7 @@ final class DrainRule {
                 continue;
             }
             if (round.healthyVoters(shard) < Round.majority(round.voters(shard))) {
-                round.leave(RULE, shard, "it has no quorum to move its replica with");
+                round.leave(RULE, shard, "the shard has no quorum, so its replica cannot be moved");
                 continue;
             }
             String refusal = targets.choose(shard, node);
@@ -112,7 +122,7 @@ final class DrainRule {
                     RULE,
                     new Operation.MoveReplica(
                             shards.state(shard).id(), shards.state(shard).epoch(), nodes.name(node), to),
-                    nodes.name(node) + " drains and has " + (int) nodes.replicas[node] + " replicas left; " + to
+                    nodes.name(node) + " is draining and has " + (int) nodes.replicas[node] + " replicas left; " + to
                             + " has the most room and fetches "
                             + Descriptions.bytes(shards.state(shard).sizeBytes()));
         }
@@ -126,7 +136,7 @@ final class DrainRule {
             }
         }
         if (round.ledger.refusesOperation() == null) {
-            round.add(RULE, new Operation.ReleaseNode(name), name + " drains and has no replica left");
+            round.add(RULE, new Operation.ReleaseNode(name), name + " is draining and has no replica left");
         }
     }
 }

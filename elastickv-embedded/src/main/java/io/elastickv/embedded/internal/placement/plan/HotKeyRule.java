@@ -3,8 +3,9 @@ package io.elastickv.embedded.internal.placement.plan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key that carries nearly all of a hot shard is relieved: its slot cannot be divided, so a split would only move it.
- * Its relief ends when its share has clearly fallen or the shard is no longer hot.
+ * Starts hot-key relief for a key that causes nearly all the load of a hot shard. A slot cannot be divided, so a split
+ * would only move such a load to another shard. The relief ends when the key's share has fallen clearly or the shard
+ * has cooled down.
  */
 final class HotKeyRule {
 
@@ -22,7 +23,7 @@ final class HotKeyRule {
 
     void apply() {
         for (int s = 0; s < shards.size; s++) {
-            // A new driver knows nothing of the loads at first.
+            // A new driver has no load reports at first, and a missing report must not end the relief.
             if (shards.told[s] && !shards.state(s).relieved().isEmpty()) {
                 endRelief(s);
             }
@@ -37,14 +38,18 @@ final class HotKeyRule {
                         RULE,
                         new Operation.RelieveKey(
                                 shards.state(s).id(), shards.state(s).epoch(), key.slot(), key.key()),
-                        "one key in slot " + key.slot() + " carries " + Descriptions.percent(share(s, key)) + " of its "
+                        "one key in slot " + key.slot() + " carries " + Descriptions.percent(share(s, key))
+                                + " of the shard's "
                                 + Descriptions.count(shards.load(s).opsPerSecond())
-                                + " operations/s: no split could divide them");
+                                + " operations/s, so a split cannot spread the load");
             }
         }
     }
 
-    /** The key that makes splits pointless, whether it is being relieved already or not; null if there is none. */
+    /**
+     * Returns the key that causes so much of the shard's load that a split would not help, or null if there is none.
+     * The key may already be under relief.
+     */
     @Nullable
     HotKey dominant(int shard) {
         for (HotKey key : shards.load(shard).hotKeys()) {
@@ -80,13 +85,16 @@ final class HotKeyRule {
                         RULE,
                         new Operation.EndRelief(
                                 shards.state(shard).id(), shards.state(shard).epoch(), relieved.slot(), relieved.key()),
-                        "the key in slot " + relieved.slot() + " carries " + Descriptions.percent(share) + " of "
-                                + Descriptions.count(ops) + " operations/s now");
+                        "the key in slot " + relieved.slot() + " now carries " + Descriptions.percent(share)
+                                + " of the shard's " + Descriptions.count(ops) + " operations/s");
             }
         }
     }
 
-    /** The key's share of the shard's load. A shard of which no slot's load is known is taken for that slot. */
+    /**
+     * Returns the key's share of the shard's load. If the loads of the slots are unknown, the key's slot is assumed to
+     * carry the whole load of the shard.
+     */
     private double share(int shard, HotKey key) {
         SlotLoads slots = shards.load(shard).slots();
         return slots.total() > 0 ? key.shareOfSlot() * slots.of(key.slot()) / slots.total() : key.shareOfSlot();

@@ -6,21 +6,30 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Spreads the leaders, the cheapest way to move load as no data moves. First nodes that are overloaded as a whole hand
- * over to nodes that are not; then leaders return to where they are preferred; then what nodes lead is made even within
- * a tighter band, over a longer time, as far as no node's whole load suffers. Without load the leaders are counted.
- * Where load is no reason to do anything (see {@link Shortage}), nodes that lead much less than their part of the slots
- * are given it, as new ones are.
+ * Balances the leaders across the nodes. A leadership transfer is the cheapest way to move load, because no data moves.
+ * The rule works in three stages:
  *
- * <p>A transfer is planned only if it leaves the higher one of its two nodes clearly lower, so each one lowers the sum
- * of the squares, and there cannot be a cycle of them under an unchanged load.
+ * <ol>
+ *   <li>Nodes whose total load is too high transfer leaderships to less loaded nodes.
+ *   <li>Leaderships return to their preferred nodes.
+ *   <li>The load that results from leading is balanced within a tighter band and on the long-term average, provided
+ *       that the total loads stay balanced.
+ * </ol>
+ *
+ * <p>In an idle cluster, the third stage balances the number of leaders instead. If there is load but no reason to
+ * spread it (see {@link Shortage}), the third stage only gives leaderships to nodes that lead far fewer slots than
+ * average, such as new nodes.
+ *
+ * <p>A transfer is planned only if it clearly lowers the higher load of the two nodes involved. Every transfer
+ * therefore lowers the sum of the squared loads, so transfers cannot form a cycle while the load is constant.
  */
 final class LeaderBalance {
 
     private static final Rule RULE = Rule.LEADER_BALANCE;
     /**
-     * What a transfer has to gain of what it moves. Where shards are few, no spread of them is within the narrow band,
-     * and one that is hardly better than another shall not be gone for because of the noise.
+     * The minimum gain of a transfer, as a fraction of the load that the transfer moves. With few shards, no
+     * distribution lies within the narrow band. This minimum prevents measurement noise from causing transfers to a
+     * distribution that is barely better.
      */
     private static final double LEAST_PART = 0.5;
 
@@ -29,32 +38,32 @@ final class LeaderBalance {
     private final ShardTable shards;
     private final PlanSettings.Balance balance;
     private final double[] one;
-    /** How many transfers there may still be in this minute. */
+    /** The number of transfers that the budget for the current minute still allows. */
     private int transfersLeft;
 
-    /** A shard and the node it should go to, while the best one is looked for. */
+    /** The shard of the best transfer that the current search has found. {@link #bestTo} is the target node. */
     private int bestShard;
-    /** Shards that cost less than this are not worth a transfer. */
+    /** The cost below which a shard is not worth a transfer. */
     private double least;
 
     private int bestTo;
     private double bestReduction;
 
     /**
-     * What is being made even: of each node, of each shard, and how much a transfer has to gain.
+     * The quantity that is being balanced, with its value for each node and for each shard.
      *
-     * @param gain what it has to take off the higher one of its nodes
-     * @param gainPart the same in terms of what the shard costs; the larger one of both counts
+     * @param gain the minimum amount by which a transfer must lower the higher value of its two nodes
+     * @param gainPart the same minimum as a fraction of the shard's cost; the larger of the two minimums applies
      */
     private record Measure(
             double[] ofNode, double[] ofShard, double mean, double gain, double gainPart, Kind kind, String unit) {
 
-        /** Whether it is all that a node carries. */
+        /** Returns whether this measure is the total load of a node. */
         boolean whole() {
             return kind == Kind.WHOLE_LOAD;
         }
 
-        /** Whether it depends on the load. */
+        /** Returns whether this measure depends on the load. */
         boolean isLoad() {
             return kind == Kind.WHOLE_LOAD || kind == Kind.LEADING_LOAD;
         }
@@ -93,12 +102,12 @@ final class LeaderBalance {
                     "load");
             even(load, balance.start(), balance.stop());
         } else if (round.loaded) {
-            sayWhyNot();
+            recordWhyNotSpread();
         }
         returnToPreferred();
         double meanLead = nodes.mean(nodes.steadyLead);
         if (round.loaded && !spreads) {
-            giveEachItsSlots();
+            fillNodesWithFewSlots();
         } else if (round.loaded && meanLead > 0) {
             double[] steadyCost = new double[shards.size];
             for (int s = 0; s < shards.size; s++) {
@@ -116,7 +125,7 @@ final class LeaderBalance {
         } else if (!round.loaded) {
             double mean = nodes.mean(nodes.leaders);
             even(
-                    new Measure(nodes.leaders, one, mean, 0.5, 0, Kind.LEADERS, "leaders"),
+                    new Measure(nodes.leaders, one, mean, 0.5, 0, Kind.LEADERS, "number of leaders"),
                     balance.leaderStart(),
                     balance.leaderStop());
         }
@@ -137,7 +146,10 @@ final class LeaderBalance {
         return transfersLeft > 0 && round.ledger.refusesOperation() == null;
     }
 
-    /** What is led is evened out over a longer time, and only if the load over some seconds says the same. */
+    /**
+     * Returns whether the short-term load confirms that the node is above or below the mean. Only the leading load
+     * needs this confirmation, because it is balanced on the long-term average.
+     */
     private boolean agrees(Measure measure, int node, boolean high) {
         double mean = nodes.mean(nodes.leadLoad);
         return measure.kind != Kind.LEADING_LOAD || (high ? nodes.leadLoad[node] > mean : nodes.leadLoad[node] < mean);
@@ -147,7 +159,9 @@ final class LeaderBalance {
         for (int node : descending(measure.ofNode)) {
             if (!hasRoom()) {
                 round.leave(
-                        RULE, "the " + measure.unit, "budget: no more operations at once, or transfers in a minute");
+                        RULE,
+                        "the " + measure.unit,
+                        "budget: the limit on concurrent operations or on transfers per minute is reached");
                 return;
             }
             if (measure.ofNode[node] > start * measure.mean && nodes.isUp(node) && agrees(measure, node, true)) {
@@ -161,11 +175,11 @@ final class LeaderBalance {
         }
     }
 
-    private void sayWhyNot() {
+    private void recordWhyNotSpread() {
         for (int n = 0; n < nodes.size; n++) {
             double share = nodes.load[n] / round.meanLoad;
             if (nodes.isUp(n) && share > balance.start()) {
-                String why = "it carries " + Descriptions.share(share) + " of the mean load, but "
+                String why = "the node carries " + Descriptions.share(share) + " times the mean load, but "
                         + round.shortage.whyNot(n);
                 round.leave(RULE, "node " + nodes.name(n), why);
             }
@@ -173,10 +187,10 @@ final class LeaderBalance {
     }
 
     /**
-     * A node that leads much less than its part of the slots gets some; others keep what they lead, however uneven that
-     * is.
+     * Gives leaderships to nodes that lead far fewer slots than average. Imbalances among the other nodes are left
+     * unchanged.
      */
-    private void giveEachItsSlots() {
+    private void fillNodesWithFewSlots() {
         double[] slots = new double[shards.size];
         Arrays.setAll(slots, s -> shards.state(s).slotCount());
         double mean = nodes.mean(nodes.slotsLed);
@@ -195,8 +209,10 @@ final class LeaderBalance {
     }
 
     /**
-     * Much less than the mean of what the node leads, or carries for each replica: moving such ones changes nothing but
-     * their callers' routes. The latter matters for a node that follows a hot shard and leads only idle ones.
+     * Returns the minimum cost of a shard that is worth transferring from the node. Transferring a much cheaper shard
+     * would only change the clients' routes. The minimum is a quarter of the mean cost of the shards that the node
+     * leads. For the total load, the minimum is also at least a quarter of the node's mean load per replica. The second
+     * bound matters for a node that follows a hot shard and leads only idle shards.
      */
     private double worthwhile(Measure measure, int node) {
         double sum = 0;
@@ -229,7 +245,7 @@ final class LeaderBalance {
                     round.leave(
                             RULE,
                             "node " + nodes.name(node),
-                            "its " + measure.unit
+                            "the node's " + measure.unit
                                     + " is above the mean, but no transfer would make a clear difference");
                 }
                 return;
@@ -270,7 +286,10 @@ final class LeaderBalance {
         }
     }
 
-    /** Compares handing a shard to one of its replicas with the best so far; the first of equals stays. */
+    /**
+     * Records the transfer of a shard to one of its replicas if that transfer is better than the best transfer so far.
+     * In a tie, the earlier candidate wins.
+     */
     private void consider(Measure measure, int shard, int replica) {
         int from = shards.leader[shard];
         int to = shards.node(shard, replica);
@@ -305,20 +324,22 @@ final class LeaderBalance {
 
     private void transfer(Measure measure) {
         int from = shards.leader[bestShard];
-        String figures = measure.unit.equals("leaders")
-                ? nodes.name(from) + " leads " + Descriptions.count(measure.ofNode[from]) + ", " + nodes.name(bestTo)
-                        + " " + Descriptions.count(measure.ofNode[bestTo]) + ", the mean is "
+        String figures = measure.kind == Kind.LEADERS
+                ? nodes.name(from) + " leads " + Descriptions.count(measure.ofNode[from]) + " shards, "
+                        + nodes.name(bestTo)
+                        + " leads " + Descriptions.count(measure.ofNode[bestTo]) + ", and the mean is "
                         + Descriptions.share(measure.mean)
                 : nodes.name(from) + " carries " + Descriptions.share(measure.ofNode[from] / measure.mean)
-                        + " of the mean "
-                        + measure.unit + ", " + nodes.name(bestTo) + " "
-                        + Descriptions.share(measure.ofNode[bestTo] / measure.mean) + "; leading it is "
+                        + " times the mean "
+                        + measure.unit + " and " + nodes.name(bestTo) + " carries "
+                        + Descriptions.share(measure.ofNode[bestTo] / measure.mean) + "; the transfer shifts "
                         + Descriptions.share(measure.ofShard[bestShard] / measure.mean);
         add(bestShard, bestTo, figures);
     }
 
     /**
-     * After an election the leader may be anywhere: the spread that was planned comes back, if there is room for it.
+     * Transfers leaderships back to their preferred nodes if those nodes have room. An election can put the leader on
+     * any replica, and this method restores the planned distribution.
      */
     private void returnToPreferred() {
         for (int s = 0; s < shards.size; s++) {
@@ -336,7 +357,7 @@ final class LeaderBalance {
                     if (!round.roomFor(RULE, s)) {
                         return;
                     }
-                    add(s, to, nodes.name(to) + " is its preferred leader and has room for it");
+                    add(s, to, nodes.name(to) + " is the shard's preferred leader and has room for the load");
                 }
             }
         }

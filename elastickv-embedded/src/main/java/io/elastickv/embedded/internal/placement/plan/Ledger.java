@@ -18,15 +18,18 @@ final class Ledger {
         this.out = new int[nodes];
     }
 
-    /** Why no further operation can be started; null if one can. */
+    /** Returns the reason why no further operation can start, or null if the budget allows one. */
     @Nullable
     String refusesOperation() {
         return operations < budgets.operations()
                 ? null
-                : "budget: " + operations + " of " + budgets.operations() + " operations at once";
+                : "budget: " + operations + " of " + budgets.operations() + " operations are already in progress";
     }
 
-    /** Why no further state can be fetched, from and to whichever node; null if one can. */
+    /**
+     * Returns the reason why no further move of {@code size} bytes can start, or null if the cluster-wide budgets allow
+     * one. The per-node budgets are not checked.
+     */
     @Nullable
     String refusesMove(long size) {
         String refusal = refusesOperation();
@@ -34,31 +37,34 @@ final class Ledger {
             return refusal;
         }
         if (moves >= budgets.moves()) {
-            return "budget: " + moves + " of " + budgets.moves() + " moves at once";
+            return "budget: " + moves + " of " + budgets.moves() + " moves are already in progress";
         }
         if (bytes > 0 && bytes + size > budgets.bytesInFlight()) {
             return "budget: " + Descriptions.bytes(bytes) + " of " + Descriptions.bytes(budgets.bytesInFlight())
-                    + " in flight";
+                    + " are already in flight";
         }
         return null;
     }
 
-    /** Whether the node may be sent one more state. */
+    /** Returns whether the node may receive another snapshot. */
     boolean roomInto(int node) {
         return in[node] < budgets.movesInPerNode();
     }
 
-    /** Whether the node may serve one more state; nobody knows who serves a shard without a leader. */
+    /**
+     * Returns whether the node may send another snapshot. Returns true for an unknown node, because the sender for a
+     * shard without a leader is not known.
+     */
     boolean roomOutOf(int node) {
         return node == NodeTable.UNKNOWN || out[node] < budgets.movesOutPerNode();
     }
 
-    /** Takes what an operation needs that fetches nothing. */
+    /** Counts an operation that transfers no data. */
     void takeOperation() {
         operations++;
     }
 
-    /** Takes what an operation needs that fetches {@code size} bytes. */
+    /** Counts an operation that transfers {@code size} bytes between two nodes. */
     void takeMove(int from, int to, long size) {
         operations++;
         moves++;

@@ -3,16 +3,17 @@ package io.elastickv.embedded.internal.placement.plan;
 import java.util.Map;
 
 /**
- * The loads of all shards, and what they leave of the nodes' capacity.
+ * The load of all shards and the utilization of all nodes.
  *
- * @param byShard by the shard's number; a shard that is missing has no load
- * @param useByNode by the node's name, which part of its capacity is in use, from 0 to 1, or NaN if it does not say so;
- *     a node that is missing was not heard of late, unless all are
+ * @param byShard the loads by shard id; a shard without an entry has no load
+ * @param useByNode the fraction of each node's capacity that is in use, from 0 to 1, or NaN if the node does not report
+ *     it. A node without an entry has sent no recent report. If the map is empty, the utilization of every node is
+ *     unknown.
  * @param memory the free memory of the nodes and the footprints of the shards
  */
 public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNode, MemoryView memory) {
 
-    /** Nothing has any load. */
+    /** The loads of an idle cluster. */
     public static final Loads NONE = new Loads(Map.of());
 
     public Loads {
@@ -25,7 +26,7 @@ public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNo
         this(byShard, useByNode, MemoryView.UNKNOWN);
     }
 
-    /** Of nodes that do not say how much of their capacity is in use. */
+    /** Creates the loads of nodes that do not report their utilization. */
     public Loads(Map<Integer, ShardLoad> byShard) {
         this(byShard, Map.of());
     }
@@ -35,17 +36,17 @@ public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNo
         return new Loads(byShard, useByNode, view);
     }
 
-    /** The load of a shard. */
+    /** Returns the load of a shard, or {@link ShardLoad#NONE} if the load is unknown. */
     public ShardLoad of(int shard) {
         return byShard.getOrDefault(shard, ShardLoad.NONE);
     }
 
-    /** Whether a node has said anything of late. */
+    /** Returns whether the node has reported recently. Also returns true if there is no report from any node. */
     boolean isHeard(String node) {
         return useByNode.isEmpty() || useByNode.containsKey(node);
     }
 
-    /** Which part of a node's capacity is in use, from 0 to 1; NaN if that is unknown. */
+    /** Returns the fraction of a node's capacity that is in use, from 0 to 1, or NaN if it is unknown. */
     public double useOf(String node) {
         return useByNode.getOrDefault(node, Double.NaN);
     }

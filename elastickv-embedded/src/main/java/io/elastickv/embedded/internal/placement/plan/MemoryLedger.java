@@ -13,8 +13,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemoryLedger {
 
-    /** A merge moves its data in pieces, and the largest piece is below this fraction of a heap's data limit. */
-    private static final int PIECE_DIVISOR = 8;
+    /**
+     * A merge moves its data in chunks. The largest chunk is smaller than a heap's data limit divided by this number.
+     */
+    private static final int CHUNK_DIVISOR = 8;
 
     private static final MemoryView.Node UNREPORTED = new MemoryView.Node(MemoryRoom.UNKNOWN, Set.of());
 
@@ -84,14 +86,15 @@ final class MemoryLedger {
     }
 
     /**
-     * A heap releases each piece of the right shard as soon as the piece has moved. An off-heap map keeps its memory
-     * until the right shard is deleted, so the node briefly holds the data twice.
+     * Returns the additional memory that a node needs during a merge. The heap engine releases each chunk of the right
+     * shard as soon as the chunk has moved. An off-heap map keeps its memory until the right shard is deleted, so the
+     * node briefly holds the data twice.
      */
     private Footprint growthInMerge(int right, int node) {
         Footprint whole = footprints[right];
         MemoryRoom room = rooms[node];
         return room.offHeap() || !shards.isOn(right, node)
                 ? whole
-                : new Footprint(0, Math.min(whole.dataBytes(), room.heap().limitBytes() / PIECE_DIVISOR), 0);
+                : new Footprint(0, Math.min(whole.dataBytes(), room.heap().limitBytes() / CHUNK_DIVISOR), 0);
     }
 }

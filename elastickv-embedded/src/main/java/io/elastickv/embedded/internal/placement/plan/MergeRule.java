@@ -5,9 +5,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges adjacent shards that both were cold for long. They need the same replicas and the same leader: pairs that have
- * them come first; for the others the smaller shard follows the larger one, a replica at a time, and then its leader.
- * While a pair is being made equal, no later rule touches it.
+ * Merges adjacent shards that have both been cold for a long time.
+ *
+ * <p>Two shards can merge only if they have the same replica nodes and the same leader. Pairs that already have the
+ * same replica nodes are handled first. In any other pair, the smaller shard is aligned with the larger shard by moving
+ * one replica at a time and then transferring the leadership. Later rules do not touch a pair that is being aligned.
  */
 final class MergeRule {
 
@@ -19,7 +21,7 @@ final class MergeRule {
     private final ShardTable shards;
     private final Targets targets;
     private final PlanSettings.Merging settings;
-    /** The cold shard with a range that begins at a slot; -1 if there is none. */
+    /** For each slot, the index of the cold shard whose range starts at that slot, or -1 if there is none. */
     private final int[] beginningAt = new int[SLOTS + 1];
 
     private int remaining;
@@ -117,14 +119,14 @@ final class MergeRule {
                             shards.state(left).epoch(),
                             shards.state(right).id(),
                             shards.state(right).epoch()),
-                    "it and shard " + shards.state(right).id() + " have had less than "
+                    "this shard and shard " + shards.state(right).id() + " have each had less than "
                             + Descriptions.count(settings.coldOpsPerSecond()) + " operations/s for "
                             + (round.now
                                             - Math.max(
                                                     shards.load(left).coldSinceMillis(),
                                                     shards.load(right).coldSinceMillis()))
                                     / 1000
-                            + " s, together "
+                            + " s and together hold "
                             + Descriptions.bytes(shards.state(left).sizeBytes()
                                     + shards.state(right).sizeBytes()));
             remaining--;
@@ -139,8 +141,8 @@ final class MergeRule {
                         RULE,
                         follows,
                         to,
-                        "it is to be merged with shard " + shards.state(stays).id() + ", which " + nodes.name(to)
-                                + " leads");
+                        "the shard is being prepared for a merge with shard "
+                                + shards.state(stays).id() + ", which " + nodes.name(to) + " leads");
                 shards.busy[stays] = true;
                 remaining--;
                 return;
@@ -160,7 +162,7 @@ final class MergeRule {
                 if (better
                         && !shards.isOn(stays, here)
                         && targets.fitsAmply(follows, there, size)
-                        && targets.keepsZones(follows, here, there)) { // or the zones' rule would take it back
+                        && targets.keepsZones(follows, here, there)) { // otherwise ZoneRule would undo the move
                     from = here;
                     to = there;
                 }
@@ -175,19 +177,20 @@ final class MergeRule {
                 RULE,
                 new Operation.MoveReplica(
                         shards.state(follows).id(), shards.state(follows).epoch(), nodes.name(from), nodes.name(to)),
-                "it is to be merged with shard " + shards.state(stays).id() + ", which has a replica on "
-                        + nodes.name(to) + " instead; both are cold");
+                "the shard is being prepared for a merge with shard "
+                        + shards.state(stays).id() + ", which has a replica on " + nodes.name(to)
+                        + "; both shards are cold");
         shards.busy[stays] = true;
         remaining--;
     }
 
     private @Nullable String whyNot(int shard, int to, long size) {
         if (to == NodeTable.UNKNOWN) {
-            return "it could be merged, but no node of the other shard can take a replica";
+            return "the shard could be merged with its neighbor, but none of the neighbor's nodes can take a replica";
         }
         String refusal = round.ledger.refusesMove(size);
         return refusal == null && (!round.ledger.roomInto(to) || !round.ledger.roomOutOf(shards.leader[shard]))
-                ? "budget: a node sends or is sent as many states as it may"
+                ? "budget: the source or the target node has reached its limit of concurrent snapshot transfers"
                 : refusal;
     }
 }

@@ -3,16 +3,18 @@ package io.elastickv.embedded.internal.placement.plan;
 import java.util.Objects;
 
 /**
- * A node that stores data, as the catalog has it.
+ * The planner's view of a node that stores data.
  *
- * @param name its name
- * @param zone what fails together with it; nodes without zones all have the same, for example the empty one
- * @param lifecycle what is meant to become of it
- * @param liveness whether it is heard
- * @param livenessSinceMillis since when it is as {@code liveness} says
- * @param freeBytes how much more it can store, {@link Long#MAX_VALUE} if unknown
- * @param refusedMillis when an operation last failed because of it as the target, {@link ShardStamps#NEVER} if never:
- *     for a while it is no target then, so that the planner does not choose it over and over
+ * @param name the node's name
+ * @param zone the node's failure domain; in a cluster without zones, all nodes have the same value, such as the empty
+ *     string
+ * @param lifecycle whether the node is joining, active or draining
+ * @param liveness whether the node is reachable
+ * @param livenessSinceMillis the time at which {@code liveness} last changed
+ * @param freeBytes the number of additional bytes that the node can store, or {@link Long#MAX_VALUE} if unknown
+ * @param refusedMillis the time at which an operation last failed with this node as its target, or
+ *     {@link ShardStamps#NEVER}. The planner avoids the node for a while after a failure, so that it does not choose
+ *     the same failing target repeatedly.
  */
 public record NodeState(
         String name,
@@ -23,27 +25,29 @@ public record NodeState(
         long freeBytes,
         long refusedMillis) {
 
-    /** What is meant to become of a node. */
+    /** The stage of a node's membership in the cluster. */
     public enum Lifecycle {
-        /** It is known, and not ready for replicas yet. */
+        /** The node is registered but not yet ready for replicas. */
         JOINING,
-        /** It has replicas. */
+        /** The node can hold replicas. */
         ACTIVE,
-        /** It gives its replicas away, to leave. */
+        /** The node's replicas are moving to other nodes so that the node can leave. */
         DRAINING
     }
 
-    /** Whether a node is heard. */
+    /** The reachability of a node. */
     public enum Liveness {
-        /** It is. */
+        /** The node is reachable. */
         UP,
-        /** Not for a moment: nothing is done to it, and nothing is given to it. */
+        /**
+         * The node has been unreachable for a short time. The planner neither moves its replicas nor gives it new ones.
+         */
         SUSPECT,
-        /** It is not. Beyond the grace period its replicas are replaced. */
+        /** The node is unreachable. Its replicas are replaced after the grace period. */
         DOWN
     }
 
-    /** Checks that nothing is missing. */
+    /** Checks that no component is null. */
     public NodeState {
         Objects.requireNonNull(name);
         Objects.requireNonNull(zone);
@@ -51,17 +55,17 @@ public record NodeState(
         Objects.requireNonNull(liveness);
     }
 
-    /** An active node that is up, with unknown free space. */
+    /** Returns an active, reachable node with unknown free space. */
     public static NodeState active(String name, String zone) {
         return new NodeState(name, zone, Lifecycle.ACTIVE, Liveness.UP, 0, Long.MAX_VALUE, ShardStamps.NEVER);
     }
 
-    /** With another lifecycle. */
+    /** Returns a copy with the given lifecycle. */
     public NodeState with(Lifecycle other) {
         return new NodeState(name, zone, other, liveness, livenessSinceMillis, freeBytes, refusedMillis);
     }
 
-    /** With another liveness, since {@code sinceMillis}. */
+    /** Returns a copy that has had the given liveness since {@code sinceMillis}. */
     public NodeState with(Liveness other, long sinceMillis) {
         return new NodeState(name, zone, lifecycle, other, sinceMillis, freeBytes, refusedMillis);
     }

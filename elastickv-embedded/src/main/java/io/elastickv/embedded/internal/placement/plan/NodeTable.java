@@ -7,43 +7,50 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The nodes in columns, by name: index 0 has the first name. A node that the catalog does not know is {@link #UNKNOWN}.
+ * The nodes of one planning pass, stored as one array per attribute. A node's index is its position in name order. A
+ * node that is not in the catalog has the index {@link #UNKNOWN}. Loads and counts include the expected effects of
+ * running and planned operations.
  */
 final class NodeTable {
 
     static final int UNKNOWN = -1;
 
-    /** For how many times the cooldown after a failure a node is doubted: long enough for others to have their turn. */
-    private static final int DOUBTS = 12;
+    /**
+     * The time for which a node stays {@link #doubtful}, as a multiple of the failure cooldown. The time is long enough
+     * for the other nodes to be tried.
+     */
+    private static final int DOUBTFUL_COOLDOWNS = 12;
 
     final int size;
-    /** Live and meant to stay; counts when means are taken. */
+    /** Whether the node is reachable and is neither joining nor draining. Means are computed over the active nodes. */
     final boolean[] active;
-    /** May be given replicas: active, and did not refuse one a moment ago. */
+    /**
+     * Whether the node may receive replicas. The node must be active and must not be in the cooldown after a failure.
+     */
     final boolean[] hostable;
-    /** Refused a replica not long ago: it may be given one, if nobody else can take it. */
+    /** Whether the node recently failed to take a replica. Such a node is chosen only if no other node qualifies. */
     final boolean[] doubtful;
-    /** What its expected load, leaderships included, costs. */
+    /** The expected cost of the node's total load, including its leaderships. */
     final double[] load;
-    /** The part of it that is for leading. */
+    /** The part of {@link #load} that results from leading shards. */
     final double[] leadLoad;
-    /** As {@link #load}, over a longer time. */
+    /** The long-term average of {@link #load}. */
     final double[] steadyLoad;
-    /** As {@link #leadLoad}, over a longer time. */
+    /** The long-term average of {@link #leadLoad}. */
     final double[] steadyLead;
-    /** How many replicas it is expected to have. */
+    /** The expected number of replicas on the node. */
     final double[] replicas;
-    /** How many shards it is expected to lead. */
+    /** The expected number of shards that the node leads. */
     final double[] leaders;
-    /** How many slots these shards have. */
+    /** The total number of slots in the shards that the node leads. */
     final double[] slotsLed;
-    /** What is expected to remain free. */
+    /** The node's expected free disk space. */
     final long[] freeBytes;
 
     final int[] zone;
     final int zones;
     final int activeCount;
-    /** How many do not answer, and may come back. */
+    /** The number of nodes that are unreachable but may still return. */
     final int awaited;
 
     private final NodeState[] states;
@@ -84,7 +91,7 @@ final class NodeTable {
             zone[i] = zoneNumbers.computeIfAbsent(node.zone(), unused -> zoneNumbers.size());
             draining[i] = node.lifecycle() == NodeState.Lifecycle.DRAINING;
             up[i] = node.liveness() == NodeState.Liveness.UP;
-            // Nobody waits for a node that was to leave anyway.
+            // A draining node gets no grace period, because the node is leaving anyway.
             lost[i] = node.liveness() == NodeState.Liveness.DOWN
                     && (draining[i] || now - node.livenessSinceMillis() >= settings.graceMillis());
             active[i] = up[i] && node.lifecycle() == NodeState.Lifecycle.ACTIVE;
@@ -92,7 +99,9 @@ final class NodeTable {
                     && ShardStamps.hasPassed(
                             node.refusedMillis(), now, settings.cooldowns().failureMillis());
             doubtful[i] = !ShardStamps.hasPassed(
-                    node.refusedMillis(), now, DOUBTS * settings.cooldowns().failureMillis());
+                    node.refusedMillis(),
+                    now,
+                    DOUBTFUL_COOLDOWNS * settings.cooldowns().failureMillis());
             freeBytes[i] = node.freeBytes();
             alive += active[i] ? 1 : 0;
             absent += !up[i] && !lost[i] ? 1 : 0;
@@ -114,25 +123,25 @@ final class NodeTable {
         return states[node];
     }
 
-    /** Adds to what it carries; a negative cost takes off. */
+    /** Adds a cost to the node's total load. A negative cost reduces the load. */
     void carry(int node, double cost, double steadiness) {
         load[node] += cost;
         steadyLoad[node] += cost * steadiness;
     }
 
-    /** Adds to what it carries for leading. */
+    /** Adds a cost to both the node's leading load and its total load. */
     void lead(int node, double cost, double steadiness) {
         carry(node, cost, steadiness);
         leadLoad[node] += cost;
         steadyLead[node] += cost * steadiness;
     }
 
-    /** Whether it answers. */
+    /** Returns whether the node is reachable. */
     boolean isUp(int node) {
         return node != UNKNOWN && up[node];
     }
 
-    /** Whether its replicas are not coming back. */
+    /** Returns whether the node's replicas are considered permanently lost. */
     boolean isLost(int node) {
         return node == UNKNOWN || lost[node];
     }
@@ -141,7 +150,10 @@ final class NodeTable {
         return node != UNKNOWN && draining[node];
     }
 
-    /** The node that answers with the most of it, the first of equals; {@link #UNKNOWN} if none does. */
+    /**
+     * Returns the reachable node with the highest value, or {@link #UNKNOWN} if no node is reachable. In a tie, the
+     * lowest index wins.
+     */
     int highest(double[] metric) {
         int highest = UNKNOWN;
         for (int i = 0; i < size; i++) {
@@ -152,7 +164,10 @@ final class NodeTable {
         return highest;
     }
 
-    /** The mean over the active nodes of what all nodes that are not lost carry: it has to be carried by the former. */
+    /**
+     * Returns the sum of the values of all nodes that are not lost, divided by the number of active nodes. The active
+     * nodes eventually have to carry that whole sum.
+     */
     double mean(double[] metric) {
         double sum = 0;
         for (int i = 0; i < size; i++) {

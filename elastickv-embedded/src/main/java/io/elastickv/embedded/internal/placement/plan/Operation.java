@@ -14,36 +14,37 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something to be done to the placement. Each may take several steps, can be resumed after any of them, does nothing if
- * it is done already, and is given up if the shard's epoch is not the one it was planned for.
+ * A change to the placement of shards and replicas. An operation may take several steps and can be resumed after any
+ * step. An operation does nothing if its change has already been made. An operation is aborted if the shard's epoch
+ * differs from the epoch for which the operation was planned.
  */
 public sealed interface Operation extends Writable {
 
     Kind kind();
 
-    /** What it does, for people. */
+    /** Returns a description of the operation for operators. */
     String description();
 
-    /** The groups that it works on: no two operations work on the same one. */
+    /** Returns the groups on which the operation works. At most one operation works on a group at a time. */
     List<Integer> groups();
 
-    /** Whether it is about a replica on the node, or about the node itself. */
+    /** Returns whether the operation adds or removes a replica on the named node, or releases that node. */
     default boolean concerns(String name) {
         return false;
     }
 
-    /** The slots that it is about, if it is not about whole shards. */
+    /** Returns the affected slots, or an empty result if the operation affects whole shards. */
     default Optional<SlotRange> slots() {
         return Optional.empty();
     }
 
-    /** What concerns one shard. */
+    /** An operation on a shard. */
     sealed interface OfShard extends Operation {
 
-        /** The shard's number. */
+        /** Returns the shard's id. */
         int shard();
 
-        /** The shard's epoch when this was planned. */
+        /** Returns the epoch that the shard had when the operation was planned. */
         long epoch();
 
         @Override
@@ -52,14 +53,14 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** What changes a shard's replicas. It adds before it removes. */
+    /** An operation that changes a shard's replicas. The new replica is added before the old replica is removed. */
     sealed interface OfReplicas extends OfShard {
-        /** The node that gets a replica, if one does. */
+        /** Returns the node that gains a replica, or null if there is none. */
         default @Nullable String adds() {
             return null;
         }
 
-        /** The node that loses its replica, if one does. */
+        /** Returns the node that loses its replica, or null if there is none. */
         default @Nullable String removes() {
             return null;
         }
@@ -70,7 +71,7 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** What concerns one key. */
+    /** An operation on a single key. */
     sealed interface OfKey extends OfShard {
         int slot();
 
@@ -82,7 +83,10 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** Adds a replica: as a learner, that catches up, and then votes. Promotes a learner that is there already. */
+    /**
+     * Adds a replica as a learner and promotes it to a voter once it has caught up. If the node already has a learner,
+     * that learner is promoted.
+     */
     record AddReplica(int shard, long epoch, String node) implements OfReplicas {
         @Override
         public Kind kind() {
@@ -91,7 +95,7 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return "a replica of " + GroupName.of(shard) + " on " + node;
+            return "add a replica of " + GroupName.of(shard) + " on " + node;
         }
 
         @Override
@@ -105,7 +109,7 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** Removes a replica, which is not the leader. */
+    /** Removes a replica that is not the leader. */
     record RemoveReplica(int shard, long epoch, String node) implements OfReplicas {
         @Override
         public Kind kind() {
@@ -114,7 +118,7 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return "no replica of " + GroupName.of(shard) + " on " + node;
+            return "remove the replica of " + GroupName.of(shard) + " on " + node;
         }
 
         @Override
@@ -129,8 +133,8 @@ public sealed interface Operation extends Writable {
     }
 
     /**
-     * Adds a replica on {@code to} and, once it votes, removes the one on {@code from}. If that one leads then, it
-     * hands over to {@code to} first.
+     * Adds a replica on {@code to} and, once that replica is a voter, removes the replica on {@code from}. If the old
+     * replica is the leader at that point, it first transfers the leadership to {@code to}.
      */
     record MoveReplica(int shard, long epoch, String from, String to) implements OfReplicas {
         @Override
@@ -140,7 +144,7 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return "replica of " + GroupName.of(shard) + " from " + from + " to " + to;
+            return "move the replica of " + GroupName.of(shard) + " from " + from + " to " + to;
         }
 
         @Override
@@ -159,7 +163,10 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** Adds a replica on {@code to} and, once it votes, removes the one on {@code dead}, which is not coming back. */
+    /**
+     * Adds a replica on {@code to} and, once that replica is a voter, removes the replica on the lost node
+     * {@code dead}.
+     */
     record ReplaceDeadReplica(int shard, long epoch, String dead, String to) implements OfReplicas {
         @Override
         public Kind kind() {
@@ -168,7 +175,7 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return "replica of " + GroupName.of(shard) + " on " + to + " for that of " + dead;
+            return "replace the lost replica of " + GroupName.of(shard) + " on " + dead + " with a replica on " + to;
         }
 
         @Override
@@ -187,7 +194,7 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** Hands the leadership over and makes {@code to} the preferred leader. */
+    /** Transfers the leadership to {@code to} and makes that node the preferred leader. */
     record TransferLeader(int shard, long epoch, String from, String to) implements OfShard {
         @Override
         public Kind kind() {
@@ -196,7 +203,7 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return GroupName.of(shard) + " led by " + to + " instead of " + from;
+            return "transfer the leadership of " + GroupName.of(shard) + " from " + from + " to " + to;
         }
 
         @Override
@@ -206,12 +213,12 @@ public sealed interface Operation extends Writable {
     }
 
     /**
-     * Makes a new shard of some of the slots, on the same nodes, by one entry of the log.
+     * Moves some of a shard's slots into a new shard on the same nodes, by means of an entry in the shard's log.
      *
-     * @param childSlots what the new shard owns; the old one keeps the rest
-     * @param childLeader the preferred leader of the new shard, to which it is handed over at once: a split alone
-     *     relieves nothing. Null if there is no other replica that could lead it; then a move of a replica has to
-     *     follow
+     * @param childSlots the slots of the new shard; the parent keeps the remaining slots
+     * @param childLeader the preferred leader of the new shard. The leadership is transferred immediately, because a
+     *     split alone moves no load. The value is null if no other replica can lead the new shard, in which case a
+     *     replica has to be moved afterwards.
      */
     record SplitShard(
             int shard,
@@ -230,8 +237,9 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return "slots " + childSlots.stream().map(Descriptions::range).collect(Collectors.joining(",")) + " of "
-                    + GroupName.of(shard) + " become a shard" + (childLeader == null ? "" : ", led by " + childLeader);
+            return "split slots " + childSlots.stream().map(Descriptions::range).collect(Collectors.joining(","))
+                    + " of " + GroupName.of(shard) + " into a new shard"
+                    + (childLeader == null ? "" : " led by " + childLeader);
         }
 
         @Override
@@ -250,7 +258,8 @@ public sealed interface Operation extends Writable {
     }
 
     /**
-     * Makes one shard of two with adjacent slots, the same replicas and the same leader; {@code right} ceases to be.
+     * Merges the shard {@code right} into {@code shard}, after which {@code right} does not exist. The shards must have
+     * adjacent slots, the same replica nodes and the same leader.
      */
     record MergeShards(int shard, long epoch, int right, long rightEpoch) implements OfShard {
         @Override
@@ -260,7 +269,7 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return GroupName.of(right) + " becomes part of " + GroupName.of(shard);
+            return "merge " + GroupName.of(right) + " into " + GroupName.of(shard);
         }
 
         @Override
@@ -274,7 +283,10 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** Spreads the reads of a key over its shard's replicas and admits its writes by a token bucket. */
+    /**
+     * Starts hot-key relief, which spreads a key's reads over the shard's replicas and limits the key's writes with a
+     * token bucket.
+     */
     record RelieveKey(int shard, long epoch, int slot, Bytes key) implements OfKey {
         @Override
         public Kind kind() {
@@ -283,7 +295,7 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return "a key in slot " + slot + " of " + GroupName.of(shard) + " is relieved";
+            return "start hot-key relief for a key in slot " + slot + " of " + GroupName.of(shard);
         }
 
         @Override
@@ -292,7 +304,7 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** Ends that. */
+    /** Ends the hot-key relief of a key. */
     record EndRelief(int shard, long epoch, int slot, Bytes key) implements OfKey {
         @Override
         public Kind kind() {
@@ -301,7 +313,7 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return "a key in slot " + slot + " of " + GroupName.of(shard) + " is relieved no more";
+            return "end hot-key relief for a key in slot " + slot + " of " + GroupName.of(shard);
         }
 
         @Override
@@ -310,7 +322,7 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** Tells a draining node that it has no replica any more and may leave. */
+    /** Removes a draining node that has no replicas left from the cluster, so that the node may shut down. */
     record ReleaseNode(String node) implements Operation {
         @Override
         public Kind kind() {
@@ -319,7 +331,7 @@ public sealed interface Operation extends Writable {
 
         @Override
         public String description() {
-            return "node " + node + " may leave";
+            return "release the drained node " + node;
         }
 
         @Override
@@ -342,7 +354,7 @@ public sealed interface Operation extends Writable {
         return out.putByte(code).putInt(operation.shard()).putLong(operation.epoch());
     }
 
-    /** Reads what {@link #writeTo} wrote; docs/formats.md has the bytes. */
+    /** Reads an operation that {@link #writeTo} wrote. docs/formats.md describes the encoding. */
     static Operation read(ByteReader in) {
         int code = in.getByte();
         return switch (code) {
@@ -361,7 +373,7 @@ public sealed interface Operation extends Writable {
             case 8 -> new RelieveKey(in.getInt(), in.getLong(), in.getShort(), Bytes.copyOf(in.getRaw(in.getInt())));
             case 9 -> new EndRelief(in.getInt(), in.getLong(), in.getShort(), Bytes.copyOf(in.getRaw(in.getInt())));
             case 10 -> new ReleaseNode(in.getText());
-            default -> throw new MalformedMessageException("operation of kind " + code + " is not known");
+            default -> throw new MalformedMessageException("unknown placement operation code " + code);
         };
     }
 }

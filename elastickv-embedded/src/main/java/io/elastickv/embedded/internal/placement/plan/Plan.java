@@ -3,11 +3,12 @@ package io.elastickv.embedded.internal.placement.plan;
 import java.util.List;
 
 /**
- * What to do next, and what was left undone, each with the reason.
+ * The result of a planning pass. A plan lists the operations to start and the actions that were considered but not
+ * taken, each with a reason.
  *
- * @param operations what to do, the most urgent first; within the budgets even if all are started at once
- * @param notDone what was considered and not done: the first ones of each kind, and how many there are
- * @param summary one line about the cluster as the planner saw it
+ * @param operations the operations to start, most urgent first; the budgets hold even if all of them start at once
+ * @param notDone the actions that were not taken, grouped by rule and reason
+ * @param summary a one-line summary of the cluster as the planner saw it
  */
 public record Plan(List<Step> operations, List<NotDone> notDone, String summary) {
 
@@ -19,19 +20,19 @@ public record Plan(List<Step> operations, List<NotDone> notDone, String summary)
     /**
      * An operation to start.
      *
-     * @param rule which rule asks for it
-     * @param operation what to do
-     * @param reason why, in words and figures
+     * @param rule the rule that proposes the operation
+     * @param operation the operation
+     * @param reason the reason as text for operators, including the relevant measurements
      */
     public record Step(Rule rule, Operation operation, String reason) {}
 
     /**
-     * Something that was considered.
+     * A group of actions that a rule considered but did not take for the same reason.
      *
-     * @param rule which rule asked for it
-     * @param subject what it was about, for example "shard 12"; the first one of {@code count}
-     * @param reason why it was not done
-     * @param count how many others, including this one, were not done for the same reason
+     * @param rule the rule that considered the actions
+     * @param subject the subject of the first action in the group, for example "shard 12"
+     * @param reason the reason why the actions were not taken
+     * @param count the number of actions in the group
      */
     public record NotDone(Rule rule, String subject, String reason, int count) {
 
@@ -44,7 +45,7 @@ public record Plan(List<Step> operations, List<NotDone> notDone, String summary)
         }
     }
 
-    /** The plan as text, a line for each operation and each thing not done. */
+    /** Returns the plan as text, with one line for each operation and for each group of actions not taken. */
     public String describe() {
         StringBuilder text = new StringBuilder(summary).append('\n');
         for (Step step : operations) {

@@ -1,18 +1,19 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * What the planner goes by. Times are in milliseconds, loads in {@link Costs} unless the name says otherwise.
+ * The planner's settings. Times are in milliseconds. Loads are in the unit of {@link Costs} unless a name indicates
+ * another unit.
  *
- * @param automation the kill switch
- * @param replicationFactor how many replicas a shard should have, if there are as many nodes
- * @param graceMillis how long a node may be down before its replicas are replaced. Five minutes as in CockroachDB
- *     ({@code server.time_until_store_dead}): longer than a restart
- * @param costs what a load costs a node
- * @param budgets how much may go on at once
- * @param cooldowns how long things are left alone
- * @param balance when nodes are out of balance
- * @param splitting when shards are split and keys relieved
- * @param merging when shards are merged
+ * @param automation the kinds of operation that may start without an operator
+ * @param replicationFactor the number of replicas that each shard should have, provided that there are enough nodes
+ * @param graceMillis the time for which a node may be down before its replicas are replaced. The default of five
+ *     minutes is longer than a restart and matches CockroachDB's {@code server.time_until_store_dead}.
+ * @param costs the weights that convert a load into a cost
+ * @param budgets the limits on concurrent operations
+ * @param cooldowns the minimum times between operations on a shard
+ * @param balance the thresholds for balancing the nodes
+ * @param splitting the thresholds for splits and for hot-key relief
+ * @param merging the thresholds for merges
  */
 public record PlanSettings(
         Automation automation,
@@ -25,7 +26,7 @@ public record PlanSettings(
         Splitting splitting,
         Merging merging) {
 
-    /** What is used unless something else is said. */
+    /** The default settings. */
     public static final PlanSettings DEFAULT = new PlanSettings(
             Automation.ALL,
             3,
@@ -38,37 +39,39 @@ public record PlanSettings(
             new Merging(600_000, 1, 1L << 30, 1));
 
     /**
-     * The cost of a load in nanoseconds of a core per second, so that reads, writes and bytes can be added up.
+     * The weights that convert a load into CPU nanoseconds per second, so that reads, writes and bytes can be added up.
      *
-     * @param nanosPerOp what an operation costs the leader
-     * @param nanosPerByte what a byte costs the leader
-     * @param applyFactor what a replica spends on a write, log included, in terms of the time it applies
-     * @param minNodeNanos mean cost per node per second below which a cluster counts as idle and is balanced by count
+     * @param nanosPerOp the leader's cost per operation
+     * @param nanosPerByte the leader's cost per byte
+     * @param applyFactor a replica's total cost of a write, including the log, as a multiple of the time to apply the
+     *     write
+     * @param minNodeNanos the mean cost per node and second below which the cluster counts as idle and is balanced by
+     *     count
      */
     public record Costs(double nanosPerOp, double nanosPerByte, double applyFactor, double minNodeNanos) {
 
-        /** The cost of a shard's leadership. */
+        /** Returns the additional cost of leading a shard with this load. */
         double lead(ShardLoad load) {
             return load.opsPerSecond() * nanosPerOp + load.bytesPerSecond() * nanosPerByte;
         }
 
-        /** The cost of each of its replicas, that of the leader included. */
+        /** Returns the cost of each replica of a shard with this load, including the leader's replica. */
         double replica(ShardLoad load) {
             return load.applyNanosPerSecond() * applyFactor;
         }
     }
 
     /**
-     * How much may go on at once.
+     * The limits on concurrent operations. A <em>move</em> is any operation that sends a snapshot to a new replica.
      *
-     * @param operations operations of all kinds
-     * @param moves operations that fetch a state
-     * @param movesInPerNode of these, towards one node
-     * @param movesOutPerNode of these, served by one node: the shard's leader
-     * @param bytesInFlight of these, bytes to be fetched; a single one may be larger
-     * @param transfersPerNodeAndMinute for each active node, how many transfers there may be in a minute before
-     *     transfers for the sake of balance have to wait: the bound for loads that change faster than they can be
-     *     followed
+     * @param operations the maximum number of operations of all kinds
+     * @param moves the maximum number of moves
+     * @param movesInPerNode the maximum number of moves to one node
+     * @param movesOutPerNode the maximum number of moves that one node serves as the shard's leader
+     * @param bytesInFlight the maximum total size of all moves; a single move may exceed this limit
+     * @param transfersPerNodeAndMinute the number of leadership transfers per minute and active node after which
+     *     balancing transfers must wait. The limit bounds the churn when the load changes faster than the planner can
+     *     follow.
      */
     public record Budgets(
             int operations,
@@ -79,45 +82,55 @@ public record PlanSettings(
             int transfersPerNodeAndMinute) {}
 
     /**
-     * How long things are left alone after an operation.
+     * The times for which a shard is left alone after an operation.
      *
-     * @param moveMillis from a transfer or move of a shard to the next one for the sake of balance
-     * @param splitMillis from a split to the next one: short, as the loads by slot remain true across a split
-     * @param failureMillis from a failure to the next attempt
+     * @param moveMillis the time from a leadership transfer or a move of a shard until balancing may move the shard
+     *     again
+     * @param splitMillis the time from a split to the next split; this time is short because the per-slot loads remain
+     *     valid across a split
+     * @param failureMillis the time from a failed operation to the next attempt
      */
     public record Cooldowns(long moveMillis, long splitMillis, long failureMillis) {}
 
     /**
-     * When nodes are out of balance, in terms of the mean, and when that is a reason to spread load.
+     * The thresholds that determine when nodes are out of balance and when spreading their load is worthwhile. The
+     * first five values are multiples of the mean load. The last two values are fractions of a node's capacity.
      *
-     * @param start a node above this share of the mean (or below its inverse) is relieved (or filled)
-     * @param stop until it is at this one: the gap is the hysteresis
-     * @param gain what an operation has to take off the higher one of its two nodes
-     * @param leaderStart the same as {@code start} for what nodes lead; tighter, because a transfer moves no data
-     * @param leaderStop the same as {@code stop} for what nodes lead
-     * @param scarce a node with this part of its capacity in use is short of it: what comes waits for its turn then for
-     *     several times as long as it takes, and soon much longer
-     * @param room a node with at most this part in use can take load from one that is short. The gap keeps nodes that
-     *     share a machine, and see the same of it at different moments, from relieving each other
+     * @param start balancing takes load from a node above this value and gives load to a node below its inverse
+     * @param stop balancing continues until the node reaches this value; the gap to {@code start} provides hysteresis
+     * @param gain the minimum amount by which an operation must lower the higher load of its two nodes
+     * @param leaderStart the equivalent of {@code start} for the leading load; the band is tighter because a leadership
+     *     transfer moves no data
+     * @param leaderStop the equivalent of {@code stop} for the leading load
+     * @param scarce the utilization from which a node is short of capacity. At this utilization, a request waits in the
+     *     queue for several times its service time, and the wait grows quickly with more load.
+     * @param room the utilization up to which a node can take load from a node that is short of capacity. Nodes that
+     *     share a machine measure the same utilization at different instants, and the gap to {@code scarce} prevents
+     *     such nodes from shifting load to each other.
      */
     public record Balance(
             double start, double stop, double gain, double leaderStart, double leaderStop, double scarce, double room) {
 
-        /** The same, but for capacity: every node is short of it, and every node has room. */
+        /**
+         * Returns a copy that ignores utilization, so that every node counts both as short of capacity and as having
+         * room.
+         */
         public Balance whateverIsInUse() {
             return new Balance(start, stop, gain, leaderStart, leaderStop, 0, 1);
         }
     }
 
     /**
-     * When shards are split and keys relieved.
+     * The thresholds for splits and for hot-key relief.
      *
-     * @param minShare only shards with at least this share of the mean load of a node are split
-     * @param imbalance how uneven a split may be: the difference of the two parts, in terms of their sum
-     * @param minOpsPerSecond shards with fewer operations are not split for their load
-     * @param maxBytes larger shards are split for their size
-     * @param relieveShare a key with this share of its shard's load is relieved, and its shard not split
-     * @param endShare below this one its relief ends
+     * @param minShare the minimum load of a shard that may be split, as a fraction of the mean load of a node
+     * @param imbalance the maximum imbalance of a split, which is the difference between the loads of the two parts
+     *     divided by their sum
+     * @param minOpsPerSecond the rate below which a shard is never split because of its load
+     * @param maxBytes the size above which a shard is split
+     * @param relieveShare the share of its shard's load from which a key gets hot-key relief; the shard is then not
+     *     split
+     * @param endShare the share below which the relief ends
      */
     public record Splitting(
             double minShare,
@@ -128,16 +141,17 @@ public record PlanSettings(
             double endShare) {}
 
     /**
-     * When shards are merged.
+     * The thresholds for merges.
      *
-     * @param coldMillis how long both must have been cold; also from a split to a merge
-     * @param coldOpsPerSecond below this a shard is cold
-     * @param maxBytes the merged shard is at most this large
-     * @param minShards there remain at least so many: those that the cluster was formed with
+     * @param coldMillis the time for which both shards must have been cold, and also the minimum time from a split to a
+     *     merge
+     * @param coldOpsPerSecond the rate below which a shard is cold
+     * @param maxBytes the maximum size of the merged shard
+     * @param minShards the minimum number of shards, which is the number with which the cluster was formed
      */
     public record Merging(long coldMillis, double coldOpsPerSecond, long maxBytes, int minShards) {}
 
-    /** Checks what would make the planner go round in circles. */
+    /** Rejects settings that are invalid or that would make the planner undo its own operations repeatedly. */
     public PlanSettings {
         if (replicationFactor < 1) {
             throw new IllegalArgumentException("replicationFactor = " + replicationFactor + ": must be at least 1");
@@ -159,44 +173,45 @@ public record PlanSettings(
         }
         if (merging.maxBytes > splitting.maxBytes / 2) {
             throw new IllegalArgumentException("merging.maxBytes = " + merging.maxBytes + ", splitting.maxBytes = "
-                    + splitting.maxBytes + ": must be at most half of it");
+                    + splitting.maxBytes + ": the first value must be at most half of the second");
         }
         if (merging.coldOpsPerSecond > splitting.minOpsPerSecond / 2) {
-            throw new IllegalArgumentException("merging.coldOpsPerSecond = " + merging.coldOpsPerSecond
-                    + ", splitting.minOpsPerSecond = " + splitting.minOpsPerSecond + ": must be at most half of it");
+            throw new IllegalArgumentException(
+                    "merging.coldOpsPerSecond = " + merging.coldOpsPerSecond + ", splitting.minOpsPerSecond = "
+                            + splitting.minOpsPerSecond + ": the first value must be at most half of the second");
         }
     }
 
-    /** With another kill switch. */
+    /** Returns a copy with the given automation level. */
     public PlanSettings with(Automation other) {
         return new PlanSettings(
                 other, replicationFactor, graceMillis, costs, budgets, cooldowns, balance, splitting, merging);
     }
 
-    /** With another grace period, in milliseconds. */
+    /** Returns a copy with the given grace period, in milliseconds. */
     public PlanSettings withGraceMillis(long other) {
         return new PlanSettings(
                 automation, replicationFactor, other, costs, budgets, cooldowns, balance, splitting, merging);
     }
 
-    /** With another replication factor. */
+    /** Returns a copy with the given replication factor. */
     public PlanSettings withReplicationFactor(int other) {
         return new PlanSettings(automation, other, graceMillis, costs, budgets, cooldowns, balance, splitting, merging);
     }
 
-    /** With other budgets. */
+    /** Returns a copy with the given budgets. */
     public PlanSettings with(Budgets other) {
         return new PlanSettings(
                 automation, replicationFactor, graceMillis, costs, other, cooldowns, balance, splitting, merging);
     }
 
-    /** With another rule for what is out of balance. */
+    /** Returns a copy with the given balancing thresholds. */
     public PlanSettings with(Balance other) {
         return new PlanSettings(
                 automation, replicationFactor, graceMillis, costs, budgets, cooldowns, other, splitting, merging);
     }
 
-    /** With another rule for merges. */
+    /** Returns a copy with the given merge thresholds. */
     public PlanSettings with(Merging other) {
         return new PlanSettings(
                 automation, replicationFactor, graceMillis, costs, budgets, cooldowns, balance, splitting, other);

@@ -3,20 +3,23 @@ package io.elastickv.embedded.internal.placement.plan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what is to be done to the placement: a pure function of the catalog, the loads and the time. See the package
- * for the rules. It keeps nothing between calls, so any node can go on where another one stopped, and thousands of
- * nodes can be simulated in virtual time. May be called by several threads.
+ * Decides which placement operations to start. The planner is a pure function of the catalog, the loads and the time.
+ * The package documentation describes the rules.
+ *
+ * <p>The planner keeps no state between calls. Any node can therefore take over planning from another node, and tests
+ * can simulate thousands of nodes in virtual time. The methods are thread-safe.
  */
 public final class Planner {
 
     private Planner() {}
 
     /**
-     * One round of decisions. The caller starts the operations, records them in the catalog as running, and asks again,
-     * about once a second: a shard with an operation is left alone until that has ended.
+     * Runs one planning pass. The caller starts the planned operations, records them in the catalog as running, and
+     * calls this method again about once per second. The planner leaves a shard alone while an operation on that shard
+     * is running.
      *
-     * @param nowMillis the time on the same clock as the catalog's and the loads' stamps
-     * @throws IllegalArgumentException if the catalog contradicts itself
+     * @param nowMillis the current time, on the same clock as the timestamps in the catalog and in the loads
+     * @throws IllegalArgumentException if the catalog is inconsistent
      */
     public static Plan plan(CatalogView catalog, Loads loads, long nowMillis) {
         Round round = new Round(catalog, loads, nowMillis);

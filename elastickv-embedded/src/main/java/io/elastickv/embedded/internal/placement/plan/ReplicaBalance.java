@@ -5,17 +5,26 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Moves replicas from nodes that have too much to nodes that have too little: by load, and then by count those that
- * have next to none. As data is moved, only what the load over a longer time says as well is done. Of the moves that
- * help, the one that helps most per byte is taken. Moves keep the zones as they are or make them more even, start from
- * whole shards, and follow the same rule against cycles as {@link LeaderBalance}.
+ * Moves replicas from nodes that have too much to nodes that have too little. The rule first balances the load. The
+ * rule then balances the number of replicas, preferring replicas that have almost no load.
+ *
+ * <p>Moving data is expensive, so a replica moves for its load only if the short-term and the long-term averages agree.
+ * Among the helpful moves, the move with the largest benefit per byte is chosen. A move never makes the spread over
+ * zones less even, and only shards whose replicas are all healthy are moved. Cycles are prevented in the same way as in
+ * {@link LeaderBalance}.
  */
 final class ReplicaBalance {
 
-    /** What a move costs besides its bytes, in bytes: a snapshot, two changes of the members. */
+    /**
+     * The fixed cost of a move, expressed in bytes. The cost covers taking a snapshot and making two configuration
+     * changes.
+     */
     private static final double BASE_BYTES = 64 << 20;
 
-    /** A node that is away for a moment distorts everything, unless it is less than this part of them. */
+    /**
+     * Temporarily unreachable nodes distort the means. Balancing pauses if there is more than one such node per this
+     * number of active nodes.
+     */
     private static final int ABSENT_PART = 50;
 
     private final Round round;
@@ -33,7 +42,7 @@ final class ReplicaBalance {
     private int bestShard;
     private int bestTo;
     private double bestScore;
-    /** Replicas that cost less than this are not worth a move. */
+    /** The cost below which a replica is not worth a move. */
     private double least;
 
     private ReplicaBalance(Round round, Targets targets, boolean byLoad) {
@@ -54,7 +63,10 @@ final class ReplicaBalance {
             return;
         }
         if (round.nodes.awaited * ABSENT_PART > round.nodes.activeCount) {
-            round.leave(Rule.LOAD_BALANCE, "the replicas", "nodes do not answer that may come back");
+            round.leave(
+                    Rule.LOAD_BALANCE,
+                    "the replicas",
+                    "balancing is paused because some nodes do not answer and may come back");
             return;
         }
         if (round.loaded && !round.shortage.isNowhere()) {
@@ -90,12 +102,18 @@ final class ReplicaBalance {
         return !byLoad || round.shortage.leavesRoomOn(node);
     }
 
-    /** One too many or too few is no reason to move data, nor are two of a few; an empty node is one. */
+    /**
+     * Returns the deviation from the mean that does not trigger a move. When balancing by count, a deviation of one
+     * replica is always tolerated, and up to two replicas are tolerated when nodes have few replicas. An empty node
+     * still triggers a move.
+     */
     private double tolerated(double difference) {
         return byLoad ? difference : Math.max(difference, Math.min(difference + 1, 2));
     }
 
-    /** Data is moved for what lasts: the load over some seconds has to say the same as the one over a longer time. */
+    /**
+     * Returns whether the short-term load confirms the long-term load, so that data moves only for a lasting imbalance.
+     */
     private boolean agrees(int node, boolean high) {
         if (!byLoad) {
             return true;
@@ -105,7 +123,10 @@ final class ReplicaBalance {
                 : nodes.load[node] < round.meanLoad / balance.start() && !isReturning(node);
     }
 
-    /** A node with replicas that has just come back gets its leaderships first. */
+    /**
+     * Returns whether the node has just returned with its replicas. Such a node should regain its leaderships before it
+     * receives more replicas.
+     */
     private boolean isReturning(int node) {
         return round.now - nodes.state(node).livenessSinceMillis()
                         < round.settings.cooldowns().moveMillis()
@@ -138,11 +159,17 @@ final class ReplicaBalance {
             planned++;
         }
         if (planned == 0) {
-            round.leave(rule, "node " + nodes.name(from), "it has too much, but no move would make a clear difference");
+            round.leave(
+                    rule,
+                    "node " + nodes.name(from),
+                    "the node is above the mean, but no move would make a clear difference");
         }
     }
 
-    /** The target with the least is the best one that is possible: they are tried in that order. */
+    /**
+     * Considers the best feasible target for a replica. Targets are tried in ascending order of the metric, so the
+     * first feasible target is the best.
+     */
     private void considerAllTargets(int shard, int from) {
         for (int to : ascending) {
             if (metric[to] >= mean || metric[to] + cost(shard, from) > metric[from] - gain) {
@@ -195,7 +222,7 @@ final class ReplicaBalance {
                 && round.hasCooled(shard)
                 && round.isWhole(shard)
                 && shards.replicaCount(shard) >= round.settings.replicationFactor()
-                // Moving a leader only to make counts even would cost its callers something.
+                // Moving a leader disturbs its clients, which is not justified merely to balance the counts.
                 && (byLoad || shards.leader[shard] != from || shards.replicaCount(shard) == 1)
                 && round.ledger.roomOutOf(shards.leader[shard])
                 && round.ledger.refusesMove(shards.state(shard).sizeBytes()) == null;
@@ -214,7 +241,7 @@ final class ReplicaBalance {
                 && (byLoad || !round.loaded || sparesLoad(shard, from, to));
     }
 
-    /** Whether evenness of the counts does not cost evenness of the load, where that is wanted. */
+    /** Returns whether a move that balances the counts keeps the load balanced, as far as load balance is required. */
     private boolean sparesLoad(int shard, int from, int to) {
         double cost = shards.costOn(shard, from);
         if (round.shortage.isNowhere()) {
@@ -229,7 +256,7 @@ final class ReplicaBalance {
         double score =
                 cost * (metric[from] - metric[to] - cost) / (shards.state(shard).sizeBytes() + BASE_BYTES);
         if (!byLoad) {
-            // Cold ones first.
+            // Prefer replicas with little load.
             score /= 1 + (round.loaded ? shards.costOn(shard, from) / round.meanLoad : 0);
         }
         if (score > bestScore) {
@@ -242,14 +269,15 @@ final class ReplicaBalance {
     private void move(int from) {
         int shard = bestShard;
         ShardState state = shards.state(shard);
-        String moving = "moving it takes " + Descriptions.bytes(state.sizeBytes());
+        String moving = "the move copies " + Descriptions.bytes(state.sizeBytes());
         String figures = byLoad
-                ? nodes.name(from) + " carries " + Descriptions.share(metric[from] / mean) + " of the mean load, "
-                        + nodes.name(bestTo) + " " + Descriptions.share(metric[bestTo] / mean) + "; " + moving
+                ? nodes.name(from) + " carries " + Descriptions.share(metric[from] / mean) + " times the mean load and "
+                        + nodes.name(bestTo) + " carries " + Descriptions.share(metric[bestTo] / mean) + "; " + moving
                         + " and shifts " + Descriptions.share(cost(shard, from) / mean)
-                        + (shards.leader[shard] == from ? ", with its leadership" : "")
+                        + (shards.leader[shard] == from ? ", including the leadership" : "")
                 : nodes.name(from) + " has " + Descriptions.count(metric[from]) + " replicas, " + nodes.name(bestTo)
-                        + " " + Descriptions.count(metric[bestTo]) + ", the mean is " + Descriptions.share(mean) + "; "
+                        + " has " + Descriptions.count(metric[bestTo]) + ", and the mean is " + Descriptions.share(mean)
+                        + "; "
                         + moving;
         round.add(
                 rule,
@@ -258,7 +286,10 @@ final class ReplicaBalance {
         sort();
     }
 
-    /** The active nodes, those with the least first; draining ones are emptied by another rule. */
+    /**
+     * Sorts the active nodes in ascending order of the metric. Draining nodes are omitted, because {@link DrainRule}
+     * empties them.
+     */
     private void sort() {
         List<Integer> order = new ArrayList<>();
         for (int n = 0; n < nodes.size; n++) {

@@ -3,13 +3,14 @@ package io.elastickv.embedded.internal.placement.plan;
 /**
  * A replica of a shard.
  *
- * @param node the name of its node
- * @param voter whether it votes; a learner otherwise
- * @param caughtUp whether it has all but the newest of what its leader has, so that it could lead without a pause
+ * @param node the name of the replica's node
+ * @param voter true for a voter, false for a learner
+ * @param caughtUp whether the replica lacks at most the leader's newest entries, so that it could take over the
+ *     leadership without a pause
  */
 public record ReplicaState(String node, boolean voter, boolean caughtUp) {
 
-    /** A voter that has caught up. */
+    /** Returns a voter that has caught up. */
     public static ReplicaState voter(String node) {
         return new ReplicaState(node, true, true);
     }

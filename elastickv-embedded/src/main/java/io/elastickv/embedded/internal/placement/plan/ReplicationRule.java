@@ -5,10 +5,12 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Keeps each shard at its number of replicas: replaces those on nodes that are gone, adds where there are too few,
- * removes where there are too many, finishes or clears away learners that an operation left behind. A replica on a node
- * that has not been down for the grace period counts as one, so a restart moves nothing. New replicas vote before old
- * ones go. The shards with the fewest voters to spare come first.
+ * Keeps every shard at the replication factor. The rule replaces replicas on lost nodes, adds missing replicas and
+ * removes surplus replicas. The rule also promotes or removes learners that an earlier operation left behind.
+ *
+ * <p>A replica still counts while its node has been down for less than the grace period, so restarting a node moves no
+ * data. A new replica becomes a voter before the old replica is removed. The shards that are closest to losing their
+ * quorum are repaired first.
  */
 final class ReplicationRule {
 
@@ -33,21 +35,24 @@ final class ReplicationRule {
     void apply() {
         List<Case> cases = new ArrayList<>();
         for (int s = 0; s < shards.size; s++) {
-            if (!isAsItShouldBe(s) && round.isFree(s)) {
+            if (!isCorrectlyReplicated(s) && round.isFree(s)) {
                 cases.add(new Case(s, round.healthyVoters(s) - Round.majority(round.voters(s))));
             }
         }
         cases.sort(Comparator.comparingInt(Case::spare).thenComparingInt(Case::shard));
         for (Case one : cases) {
             if (one.spare < 0) {
-                round.leave(RULE, one.shard, "it has no quorum: only its nodes' return can help");
+                round.leave(
+                        RULE,
+                        one.shard,
+                        "the shard has no quorum and cannot be repaired until its nodes return; restart those nodes");
             } else {
                 repair(one.shard);
             }
         }
     }
 
-    private boolean isAsItShouldBe(int shard) {
+    private boolean isCorrectlyReplicated(int shard) {
         int count = shards.replicaCount(shard);
         if (count != factor) {
             return false;
@@ -81,8 +86,8 @@ final class ReplicationRule {
             remove(
                     shard,
                     lost,
-                    "node " + nameOf(shard, lost) + " is gone and " + present + " of " + factor
-                            + " replicas are there without it");
+                    "node " + nameOf(shard, lost) + " is lost, and " + present + " of " + factor
+                            + " replicas exist on other nodes");
         } else if (present < factor) {
             addTo(shard, present);
         } else {
@@ -90,7 +95,10 @@ final class ReplicationRule {
         }
     }
 
-    /** A learner without an operation is one that an operation left behind. */
+    /**
+     * Promotes or removes a learner. The shard has no running operation, so an earlier operation must have left the
+     * learner behind.
+     */
     private void settle(int shard, int learner, boolean needed) {
         int node = shards.node(shard, learner);
         if (!needed || !nodes.isUp(node) || nodes.isDraining(node)) {
@@ -99,10 +107,10 @@ final class ReplicationRule {
         }
         String refusal = round.ledger.refusesMove(shards.state(shard).sizeBytes());
         if (refusal == null && !round.ledger.roomInto(node)) {
-            refusal = "budget: node " + nodes.name(node) + " is being sent as many states as it may";
+            refusal = "budget: node " + nodes.name(node) + " has reached its limit of incoming snapshots";
         }
         if (refusal == null && !round.ledger.roomOutOf(shards.leader[shard])) {
-            refusal = "budget: its leader's node serves as many states as it may";
+            refusal = "budget: the leader's node has reached its limit of outgoing snapshots";
         }
         if (refusal != null) {
             round.leave(RULE, shard, refusal);
@@ -125,7 +133,7 @@ final class ReplicationRule {
         round.add(
                 RULE,
                 new Operation.ReplaceDeadReplica(id(shard), epoch(shard), dead, to),
-                "node " + dead + " " + absence(shard, lost) + ", " + present + " of " + factor
+                "node " + dead + " " + absence(shard, lost) + ", and " + present + " of " + factor
                         + " replicas are left; " + to + " fetches "
                         + Descriptions.bytes(shards.state(shard).sizeBytes()));
     }
@@ -133,12 +141,12 @@ final class ReplicationRule {
     private String absence(int shard, int lost) {
         int node = shards.node(shard, lost);
         if (node == NodeTable.UNKNOWN) {
-            return "is no member any more";
+            return "is no longer a member";
         }
         return "has been down for " + (round.now - nodes.state(node).livenessSinceMillis()) / 1000 + " s"
                 + (nodes.isDraining(node)
                         ? " and was draining"
-                        : ", the grace period is " + round.settings.graceMillis() / 1000 + " s");
+                        : " (the grace period is " + round.settings.graceMillis() / 1000 + " s)");
     }
 
     private void addTo(int shard, int present) {
@@ -151,12 +159,13 @@ final class ReplicationRule {
         round.add(
                 RULE,
                 new Operation.AddReplica(id(shard), epoch(shard), to),
-                present + " of " + factor + " replicas; " + to + " has the most room and fetches "
+                "the shard has " + present + " of " + factor + " replicas; " + to + " has the most room and fetches "
                         + Descriptions.bytes(shards.state(shard).sizeBytes()));
     }
 
     /**
-     * Removes the one that is worth least: on a node that does not answer, drains, shares its zone, has the most to do.
+     * Removes the least valuable follower. The criteria, in descending order of importance, are an unreachable node, a
+     * draining node, a zone with more replicas of the shard, and a more heavily loaded node.
      */
     private void removeOneOf(int shard, int present) {
         int worst = -1;
@@ -177,17 +186,23 @@ final class ReplicationRule {
             }
         }
         if (worst < 0) {
-            round.leave(RULE, shard, "none of its " + present + " replicas can be removed without risking its quorum");
+            round.leave(
+                    RULE,
+                    shard,
+                    "none of the shard's " + present + " replicas can be removed without risking its quorum");
             return;
         }
         remove(
                 shard,
                 worst,
-                present + " replicas where " + factor + " are wanted; the one on " + nameOf(shard, worst)
-                        + " is needed least");
+                "the shard has " + present + " replicas but needs only " + factor + "; the replica on "
+                        + nameOf(shard, worst) + " is needed least");
     }
 
-    /** Whether a majority of the voters left is healthy after one has gone. */
+    /**
+     * Returns whether a majority of the remaining voters is reachable after one voter is removed. The argument
+     * {@code healthy} says whether the removed voter is reachable.
+     */
     private boolean keepsQuorum(int shard, boolean healthy) {
         int left = round.healthyVoters(shard) - (healthy ? 1 : 0);
         return left >= Round.majority(round.voters(shard) - 1);
@@ -197,9 +212,9 @@ final class ReplicationRule {
         int node = shards.node(shard, i);
         boolean voter = shards.replica(shard, i).voter();
         if (node != NodeTable.UNKNOWN && node == shards.leader[shard]) {
-            round.leave(RULE, shard, "the replica to be removed still leads");
+            round.leave(RULE, shard, "the replica to be removed is still the leader");
         } else if (voter && !keepsQuorum(shard, nodes.isUp(node))) {
-            round.leave(RULE, shard, "a removal would risk its quorum");
+            round.leave(RULE, shard, "removing a replica would risk the shard's quorum");
         } else if (round.roomFor(RULE, shard)) {
             round.add(RULE, new Operation.RemoveReplica(id(shard), epoch(shard), nameOf(shard, i)), reason);
         }

@@ -9,8 +9,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of decisions: the cluster as it is expected to be once all that is running or planned is done, and the plan
- * so far. Each operation that is added changes what the later rules see, so no two of them solve the same problem.
+ * The state of one planning pass. The state consists of the plan so far and a model of the cluster as it will be once
+ * all running and planned operations have completed. Each added operation updates the model that later rules see, so
+ * two rules never solve the same problem.
  */
 final class Round {
 
@@ -22,13 +23,13 @@ final class Round {
     final ShardTable shards;
     final Ledger ledger;
     final MemoryLedger memory;
-    /** The operations that are under way. */
+    /** The operations in progress. */
     final List<RunningOperation> running;
-    /** Mean load of an active node. */
+    /** The mean load of an active node. */
     final double meanLoad;
-    /** Whether there is enough of it to go by. */
+    /** Whether the mean load is high enough to base decisions on it. */
     final boolean loaded;
-    /** Where load is a reason to do anything. */
+    /** The nodes whose load is worth spreading, and the nodes that can take more load. */
     final Shortage shortage;
 
     private final List<Plan.Step> steps = new ArrayList<>();
@@ -50,14 +51,17 @@ final class Round {
         this.shortage = new Shortage(nodes, shards, loads, settings.balance());
     }
 
-    /** Adds a transfer from the shard's leader, for which there must be room. */
+    /** Adds a leadership transfer from the shard's current leader. The caller must have checked the budget. */
     void transfer(Rule rule, int shard, int to, String reason) {
         ShardState state = shards.state(shard);
         String from = nodes.name(shards.leader[shard]);
         add(rule, new Operation.TransferLeader(state.id(), state.epoch(), from, nodes.name(to)), reason);
     }
 
-    /** Adds an operation, for which there must be room. */
+    /**
+     * Adds an operation to the plan, or lists it as not done if the automation level forbids it. The caller must have
+     * checked the budget.
+     */
     void add(Rule rule, Operation operation, String reason) {
         boolean allowed = switch (settings.automation()) {
             case OFF -> false;
@@ -67,16 +71,16 @@ final class Round {
         if (allowed) {
             steps.add(new Plan.Step(rule, operation, reason));
         } else {
-            String switched = "automation is " + settings.automation() + "; otherwise: " + operation.description()
-                    + ", as " + reason;
+            String switched = "automation is " + settings.automation() + "; otherwise the planner would "
+                    + operation.description() + ", because " + reason;
             leave(rule, operation instanceof Operation.OfShard of ? "shard " + of.shard() : "the cluster", switched);
         }
         expect(operation);
     }
 
-    /** Notes that something was not done. */
+    /** Records that an action was considered but not taken. */
     void leave(Rule rule, String subject, String reason) {
-        // Shortages of memory differ only in their figures, and must not crowd out the other reasons.
+        // Memory shortages differ only in their numbers. They are grouped so that they do not crowd out other reasons.
         String kind = rule + (reason.startsWith(Plan.NotDone.NO_MEMORY) ? Plan.NotDone.NO_MEMORY : reason);
         Plan.NotDone earlier = notDone.get(kind);
         if (earlier != null) {
@@ -90,7 +94,10 @@ final class Round {
         leave(rule, name(shard), reason);
     }
 
-    /** Whether an operation that fetches nothing can be started; notes why not. */
+    /**
+     * Returns whether the budget allows another operation that transfers no data. If not, records the reason in the
+     * plan.
+     */
     boolean roomFor(Rule rule, int shard) {
         String refusal = ledger.refusesOperation();
         if (refusal != null) {
@@ -108,27 +115,28 @@ final class Round {
         String summary = nodes.activeCount + " of " + nodes.size + " nodes active, " + shards.size + " shards, "
                 + running.size() + " operations running, "
                 + (loaded
-                        ? "the most loaded node is expected at " + Descriptions.share(most / meanLoad) + " of the mean"
-                        : "no load to speak of");
+                        ? "the most loaded node is expected at " + Descriptions.share(most / meanLoad)
+                                + " times the mean"
+                        : "no significant load");
         return new Plan(steps, List.copyOf(left), summary);
     }
 
-    /** Whether nothing is being done, nor planned so far. */
+    /** Returns whether no operation is running and none has been planned so far. */
     boolean isQuiet() {
         return running.isEmpty() && steps.isEmpty();
     }
 
     /**
-     * Whether a node may be given so much where load is no reason to move anything: with no more than the mean it is
-     * not among those that would have to give it back as soon as they are short.
+     * Returns whether the node can take the given cost when there is no shortage of capacity. The node must stay at or
+     * below the mean, so that it does not have to shed the load again as soon as capacity becomes short.
      */
     boolean bears(int node, double cost) {
         return nodes.load[node] + cost <= meanLoad;
     }
 
     /**
-     * Whether the evenness of what is led may cost a node so much and spare another one: that leaves both sides well
-     * within what the whole's balance puts up with, which would take back at once what was given.
+     * Returns whether a transfer that balances the leading load keeps the total loads of both nodes well within the
+     * tolerated band. Otherwise, balancing the total load would immediately undo the transfer.
      */
     boolean sparesWhole(double leadCost, int from, int to) {
         PlanSettings.Balance balance = settings.balance();
@@ -139,13 +147,16 @@ final class Round {
                         && nodes.leadLoad[to] + leadCost < nodes.leadLoad[from]);
     }
 
-    // What rules ask of shards
+    // Queries about shards that the rules share.
 
     String name(int shard) {
         return "shard " + shards.state(shard).id();
     }
 
-    /** Whether rules may touch it: nothing is going on with it, and nothing failed a moment ago. */
+    /**
+     * Returns whether a rule may plan an operation on the shard. The shard must have no running or planned operation
+     * and must not be in the cooldown after a failure.
+     */
     boolean isFree(int shard) {
         return !shards.busy[shard]
                 && hasPassed(
@@ -153,19 +164,25 @@ final class Round {
                         settings.cooldowns().failureMillis());
     }
 
-    /** See {@link ShardStamps#hasPassed}. */
+    /** Returns whether {@code millis} have passed since the timestamp, as defined by {@link ShardStamps#hasPassed}. */
     boolean hasPassed(long stampMillis, long millis) {
         return ShardStamps.hasPassed(stampMillis, now, millis);
     }
 
-    /** Whether it may be moved for the sake of balance again. */
+    /**
+     * Returns whether the cooldown after the shard's last move or transfer has ended, so that balancing may move the
+     * shard again.
+     */
     boolean hasCooled(int shard) {
         ShardStamps stamps = shards.state(shard).stamps();
         long millis = settings.cooldowns().moveMillis();
         return hasPassed(stamps.movedMillis(), millis) && hasPassed(stamps.transferredMillis(), millis);
     }
 
-    /** Whether all its replicas vote and answer: it can do without one of them for a while. */
+    /**
+     * Returns whether the shard has a leader and all its replicas are reachable voters. Such a shard can tolerate the
+     * temporary absence of a replica.
+     */
     boolean isWhole(int shard) {
         for (int i = 0; i < shards.replicaCount(shard); i++) {
             if (!shards.replica(shard, i).voter() || !nodes.isUp(shards.node(shard, i))) {
@@ -175,7 +192,7 @@ final class Round {
         return shards.leader[shard] != NodeTable.UNKNOWN;
     }
 
-    /** Whether replica {@code i} could lead, on a node that is to stay. */
+    /** Returns whether replica {@code i} is a voter that has caught up and is on an active node. */
     boolean couldLead(int shard, int i) {
         int node = shards.node(shard, i);
         ReplicaState replica = shards.replica(shard, i);
@@ -190,7 +207,7 @@ final class Round {
         return count;
     }
 
-    /** How many of the voters answer. */
+    /** Returns the number of reachable voters. */
     int healthyVoters(int shard) {
         int count = 0;
         for (int i = 0; i < shards.replicaCount(shard); i++) {
@@ -203,7 +220,7 @@ final class Round {
         return voters / 2 + 1;
     }
 
-    // What an operation will have changed
+    // The following methods apply the expected effects of an operation to the model.
 
     private void expect(Operation operation) {
         if (!(operation instanceof Operation.OfShard of)) {

@@ -1,24 +1,27 @@
 package io.elastickv.embedded.internal.placement.plan;
 
-/** Why an operation is planned: the rules of the planner in the order in which they are applied. */
+/**
+ * The planner's rules. Each planned operation names the rule that proposed it. The package documentation gives the
+ * order in which the rules are applied.
+ */
 public enum Rule {
-    /** A shard has the number of replicas it should have, and none on a node that is gone. */
+    /** Keeps each shard at the replication factor and replaces replicas on lost nodes. */
     REPLICATION(true),
-    /** The replicas of a shard are spread over the zones. */
+    /** Spreads the replicas of each shard over the zones. */
     ZONES(true),
-    /** A node that is to leave hands over its leaderships and then its replicas. */
+    /** Moves first the leaderships and then the replicas off a draining node. */
     DRAIN(true),
-    /** A single hot key is relieved, not split. */
+    /** Starts and ends hot-key relief for a single key that a split cannot help. */
     HOT_KEY(false),
-    /** A shard that is too hot or too large is split. */
+    /** Splits a shard that is too hot or too large. */
     SPLIT(false),
-    /** Adjacent shards that were cold for long, or whose split spreads nothing, become one. */
+    /** Merges adjacent shards that have been cold for a long time or whose split does not spread any load. */
     MERGE(false),
-    /** Leaders are spread by load. */
+    /** Balances the leaders across the nodes. */
     LEADER_BALANCE(false),
-    /** Replicas are spread by load. */
+    /** Balances the replicas by load. */
     LOAD_BALANCE(false),
-    /** Replicas are spread by count, where load says nothing. */
+    /** Balances the replicas by count where the load does not determine their placement. */
     COUNT_BALANCE(false);
 
     private final boolean repair;
@@ -27,7 +30,7 @@ public enum Rule {
         this.repair = repair;
     }
 
-    /** Whether {@link Automation#REPAIRS} covers it. */
+    /** Returns whether {@link Automation#REPAIRS} allows the operations of this rule. */
     public boolean isRepair() {
         return repair;
     }

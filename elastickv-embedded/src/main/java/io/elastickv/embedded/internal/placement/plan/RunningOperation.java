@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * An operation that was started and has not ended.
+ * The planner's view of an operation in progress.
  *
- * @param id its number in the catalog
- * @param operation what is being done
- * @param startedMillis since when
+ * @param id the operation's id in the catalog
+ * @param operation the change that is being carried out
+ * @param startedMillis the start time
  */
 public record RunningOperation(long id, Operation operation, long startedMillis) {}

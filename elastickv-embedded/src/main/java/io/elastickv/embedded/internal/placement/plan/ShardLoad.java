@@ -3,18 +3,19 @@ package io.elastickv.embedded.internal.placement.plan;
 import java.util.List;
 
 /**
- * The load of a shard: exponentially weighted means of one-second windows, over some seconds unless something else is
- * said.
+ * The load of a shard. The rates are exponentially weighted moving averages of one-second windows. They cover a few
+ * seconds unless stated otherwise.
  *
- * @param opsPerSecond operations, reads and writes
- * @param steadyOpsPerSecond the same over about half a minute: what is dear to correct is only done where both agree
- * @param writesPerSecond the writes among the operations
- * @param bytesPerSecond bytes read and written
- * @param applyNanosPerSecond how long one replica applies, in nanoseconds per second
- * @param slots operations per second by slot, where known
- * @param hotKeys keys that stand out
- * @param coldSinceMillis since when the load has been below {@link PlanSettings.Merging#coldOpsPerSecond()} without a
- *     break, {@link #NOT_COLD} if it is not
+ * @param opsPerSecond the rate of reads and writes
+ * @param steadyOpsPerSecond the same rate, averaged over about 30 seconds; the planner starts expensive operations only
+ *     when both averages agree
+ * @param writesPerSecond the rate of writes, which is included in {@code opsPerSecond}
+ * @param bytesPerSecond the rate of bytes read and written
+ * @param applyNanosPerSecond the time that one replica spends applying log entries, in nanoseconds per second
+ * @param slots the operations per second for each slot whose load is known
+ * @param hotKeys the keys that receive a large share of their slot's operations
+ * @param coldSinceMillis the time since which the rate has continuously been below
+ *     {@link PlanSettings.Merging#coldOpsPerSecond()}, or {@link #NOT_COLD}
  */
 public record ShardLoad(
         double opsPerSecond,
@@ -26,22 +27,25 @@ public record ShardLoad(
         List<HotKey> hotKeys,
         long coldSinceMillis) {
 
-    /** Of a shard that is not cold. */
+    /** The value of {@link #coldSinceMillis} for a shard that is not cold. */
     public static final long NOT_COLD = Long.MAX_VALUE;
 
-    /** Of a shard without load of which nothing else is known. */
+    /** The load of a shard for which there is no report. */
     public static final ShardLoad NONE = new ShardLoad(0, 0, 0, 0, 0, SlotLoads.UNKNOWN, List.of(), NOT_COLD);
 
     public ShardLoad {
         hotKeys = List.copyOf(hotKeys);
     }
 
-    /** How much of the load is there to stay, in terms of the load; more than 1 if it is falling. */
+    /**
+     * Returns the ratio of the long-term rate to the short-term rate. The ratio is greater than 1 while the load is
+     * falling.
+     */
     double steadiness() {
         return opsPerSecond > 0 ? steadyOpsPerSecond / opsPerSecond : 1;
     }
 
-    /** How much of the load reads are: 1 if all are. */
+    /** Returns the fraction of the operations that are reads, from 0 to 1. */
     double readPart() {
         return opsPerSecond > 0 ? Math.max(0, 1 - writesPerSecond / opsPerSecond) : 1;
     }

@@ -1,53 +1,56 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * When operations on a shard last ended, in the milliseconds of the planner's {@code now}; {@link #NEVER} for never.
- * Replicated with the catalog, so that a new leader of it does not start over.
+ * The times at which each kind of operation last finished on a shard. The times are in milliseconds on the planner's
+ * clock, or {@link #NEVER}. The catalog stores these times, so that cooldowns survive a change of the catalog's leader.
  *
- * @param transferredMillis a transfer of its leadership
- * @param movedMillis a change of its replicas
- * @param splitMillis its split, or its birth in one
- * @param mergedMillis a merge into it
- * @param failedMillis an operation that was given up
+ * @param transferredMillis the time of the last leadership transfer
+ * @param movedMillis the time of the last change to the shard's replicas
+ * @param splitMillis the time at which the shard was last split or was created by a split
+ * @param mergedMillis the time of the last merge into the shard
+ * @param failedMillis the time at which an operation was last aborted
  */
 public record ShardStamps(
         long transferredMillis, long movedMillis, long splitMillis, long mergedMillis, long failedMillis) {
 
-    /** Longer ago than any cooldown; far enough from the ends of long that differences do not overflow. */
+    /**
+     * The time of an event that never happened. The value precedes every cooldown, and is far enough from
+     * {@link Long#MIN_VALUE} that differences do not overflow.
+     */
     public static final long NEVER = Long.MIN_VALUE / 4;
 
-    /** Of a shard to which nothing happened yet. */
+    /** The timestamps of a shard on which no operation has run. */
     public static final ShardStamps NONE = new ShardStamps(NEVER, NEVER, NEVER, NEVER, NEVER);
 
     /**
-     * Whether so much time has passed since a stamp. One that is as far in the future is of a node whose clock was
-     * wrong, and counts for nothing.
+     * Returns whether at least {@code millis} have passed since the timestamp. Also returns true for a timestamp that
+     * is at least as far in the future, because such a timestamp comes from a wrong clock.
      */
     static boolean hasPassed(long stampMillis, long nowMillis, long millis) {
         return Math.abs(nowMillis - stampMillis) >= millis;
     }
 
-    /** With a transfer that ended at {@code millis}. */
+    /** Returns a copy that records a leadership transfer at {@code millis}. */
     public ShardStamps transferred(long millis) {
         return new ShardStamps(millis, movedMillis, splitMillis, mergedMillis, failedMillis);
     }
 
-    /** With a move that ended at {@code millis}. */
+    /** Returns a copy that records a replica change at {@code millis}. */
     public ShardStamps moved(long millis) {
         return new ShardStamps(transferredMillis, millis, splitMillis, mergedMillis, failedMillis);
     }
 
-    /** With a split that ended at {@code millis}. */
+    /** Returns a copy that records a split at {@code millis}. */
     public ShardStamps split(long millis) {
         return new ShardStamps(transferredMillis, movedMillis, millis, mergedMillis, failedMillis);
     }
 
-    /** With a merge that ended at {@code millis}. */
+    /** Returns a copy that records a merge at {@code millis}. */
     public ShardStamps merged(long millis) {
         return new ShardStamps(transferredMillis, movedMillis, splitMillis, millis, failedMillis);
     }
 
-    /** With an operation that was given up at {@code millis}. */
+    /** Returns a copy that records an aborted operation at {@code millis}. */
     public ShardStamps failed(long millis) {
         return new ShardStamps(transferredMillis, movedMillis, splitMillis, mergedMillis, millis);
     }

@@ -5,18 +5,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard, as the catalog has it.
+ * The planner's view of a shard.
  *
- * @param id its number
- * @param epoch the version of its ownership and membership; operations are fenced by it
- * @param slots what it owns, in ascending order
- * @param replicas its replicas
- * @param leader the node that leads it, null if none is known
- * @param preferredLeader the node that should lead it, null if that is all the same. A transfer of leadership makes its
- *     target the preferred one; after an election has put the leader elsewhere it is brought back
- * @param sizeBytes what a new replica has to fetch
- * @param relieved its keys that are being relieved
- * @param stamps when something last happened to it
+ * @param id the shard's id
+ * @param epoch the version of the shard's slot ownership; an operation applies only to the epoch for which it was
+ *     planned
+ * @param slots the slots that the shard owns, in ascending order
+ * @param replicas the shard's replicas
+ * @param leader the name of the leader's node, or null if no leader is known
+ * @param preferredLeader the node that should lead the shard, or null if there is no preference. A leadership transfer
+ *     makes its target the preferred leader. If an election chooses another node, the planner transfers the leadership
+ *     back.
+ * @param sizeBytes the number of bytes that a new replica has to fetch
+ * @param relieved the shard's keys that are under hot-key relief
+ * @param stamps the times of the most recent operations on the shard
  */
 public record ShardState(
         int id,
@@ -35,7 +37,7 @@ public record ShardState(
         relieved = List.copyOf(relieved);
     }
 
-    /** How many slots it owns. */
+    /** Returns the number of slots that the shard owns. */
     public int slotCount() {
         int count = 0;
         for (SlotRange range : slots) {
@@ -44,7 +46,7 @@ public record ShardState(
         return count;
     }
 
-    /** The replica on {@code node}, null if there is none. */
+    /** Returns the replica on {@code node}, or null if there is none. */
     public @Nullable ReplicaState replicaOn(String node) {
         for (ReplicaState replica : replicas) {
             if (replica.node().equals(node)) {

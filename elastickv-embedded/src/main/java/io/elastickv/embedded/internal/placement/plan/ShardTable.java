@@ -7,21 +7,27 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The shards in columns, by number, with the nodes of their replicas as indices into the {@link NodeTable}. */
+/**
+ * The shards of one planning pass, stored as one array per attribute. A shard's index is its position in id order.
+ * Nodes are represented by their indices in the {@link NodeTable}.
+ */
 final class ShardTable {
 
     final int size;
-    /** Has an operation, running or planned in this round: its columns are no longer what will be. */
+    /**
+     * Whether the shard has a running or planned operation. The other arrays do not reflect the effect of that
+     * operation.
+     */
     final boolean[] busy;
-    /** Whether anything is known of its load. */
+    /** Whether a load report for the shard has been received. */
     final boolean[] told;
-    /** The index of the leading node, or {@link NodeTable#UNKNOWN}. */
+    /** The index of the leader's node, or {@link NodeTable#UNKNOWN}. */
     final int[] leader;
-    /** What leading it costs. */
+    /** The additional cost of leading the shard. */
     final double[] leadCost;
-    /** What each replica costs. */
+    /** The cost of each replica of the shard. */
     final double[] replicaCost;
-    /** By which to multiply both for what they are over a longer time. */
+    /** The factor that converts {@link #leadCost} and {@link #replicaCost} to their long-term averages. */
     final double[] steadiness;
 
     private final ShardState[] states;
@@ -49,7 +55,7 @@ final class ShardTable {
         byId = new HashMap<>(size * 2);
         for (int s = 0; s < size; s++) {
             if (byId.put(states[s].id(), s) != null) {
-                throw new IllegalArgumentException("two shards have the number " + states[s].id());
+                throw new IllegalArgumentException("two shards have the id " + states[s].id());
             }
             first[s + 1] = first[s] + states[s].replicas().size();
         }
@@ -67,7 +73,7 @@ final class ShardTable {
             replicaCost[s] = costs.replica(load);
             int count = state.replicas().size();
             if (!state.relieved().isEmpty() && count > 0) {
-                // Its reads are spread.
+                // Under hot-key relief, all replicas share the cost of the reads.
                 double spread = leadCost[s] * load.readPart();
                 replicaCost[s] += spread / count;
                 leadCost[s] -= spread;
@@ -101,7 +107,7 @@ final class ShardTable {
         }
     }
 
-    /** The index of the shard with this number, -1 if there is none. */
+    /** Returns the index of the shard with the given id, or -1 if there is no such shard. */
     int indexOf(int id) {
         return byId.getOrDefault(id, -1);
     }
@@ -118,7 +124,7 @@ final class ShardTable {
         return first[shard + 1] - first[shard];
     }
 
-    /** The node of the shard's replica number {@code i}. */
+    /** Returns the node that holds the shard's replica {@code i}. */
     int node(int shard, int i) {
         return replicaNode[first[shard] + i];
     }
@@ -127,7 +133,7 @@ final class ShardTable {
         return states[shard].replicas().get(i);
     }
 
-    /** Whether {@code node} has a replica of the shard. */
+    /** Returns whether {@code node} has a replica of the shard. */
     boolean isOn(int shard, int node) {
         for (int i = first[shard]; i < first[shard + 1]; i++) {
             if (replicaNode[i] == node) {
@@ -137,17 +143,17 @@ final class ShardTable {
         return false;
     }
 
-    /** What {@code node} is relieved of when the shard leaves it. */
+    /** Returns the cost that {@code node} sheds if its replica of the shard moves away. */
     double costOn(int shard, int node) {
         return replicaCost[shard] + (leader[shard] == node ? leadCost[shard] : 0);
     }
 
-    /** How many shards have a replica on {@code node}. */
+    /** Returns the number of shards that have a replica on {@code node}. */
     int countOn(int node) {
         return firstOfNode[node + 1] - firstOfNode[node];
     }
 
-    /** The shard number {@code i} of those with a replica on {@code node}. */
+    /** Returns the {@code i}-th shard among the shards that have a replica on {@code node}. */
     int on(int node, int i) {
         return shardOfNode[firstOfNode[node] + i];
     }

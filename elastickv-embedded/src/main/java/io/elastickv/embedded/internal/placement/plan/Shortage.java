@@ -1,24 +1,25 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Whether anything is to be gained from spreading load. Each split, and each node more that takes part, makes the
- * batches smaller in which operations are written, sent and applied, so that all of them cost more. That pays only for
- * a node that has no processor left while another one has; how large its part of the operations is says nothing about
- * that.
+ * Determines whether spreading load is worthwhile. Every split and every additional participating node makes the
+ * batches smaller in which operations are written, sent and applied, so each operation costs more. Spreading therefore
+ * pays off only if one node has run out of CPU capacity while another node has spare capacity. A node's share of the
+ * operations does not indicate whether that is the case.
  *
- * <p>Only shards of a node that is short are split. Whole ones may then move between any nodes, as others may have to
- * make way first: the zones of a shard, for example, may leave it only nodes that have something to do already.
+ * <p>Only the shards of a node that is short of capacity are split. While there is a shortage, whole shards may move
+ * between any nodes, because other nodes may have to make room first. For example, the zone constraint may restrict a
+ * shard to nodes that are already busy.
  *
- * <p>A node that does not say how much of its capacity is in use is taken for one that is short, and for one that has
- * room: then its part of the load decides alone. One that was not heard yet, as a driver that has just begun does not
- * hear all at once, is neither.
+ * <p>A node that does not report its utilization counts both as short of capacity and as having room, so that only its
+ * share of the load matters. A node that has sent no report counts as neither. Reports are missing after a driver has
+ * started, because they do not all arrive at once.
  *
- * <p>Where no shard stands out, loads are as uneven as slots are spread. To even that out is not done for the load: it
- * gives each node its part, a new one too, and does not depend on any shortage.
+ * <p>If no shard is unusually hot, the nodes' loads are uneven only because the slots are distributed unevenly.
+ * Balancing then gives each node, including a new node, its fair share, and does not require a shortage.
  */
 final class Shortage {
 
-    /** A shard stands out if it has so many times the load that its number of slots would give it. */
+    /** A shard is unusually hot if its share of the load exceeds its share of the slots by this factor. */
     private static final double STANDS_OUT = 1.5;
 
     private final double scarce;
@@ -44,17 +45,17 @@ final class Shortage {
         for (int n = 0; n < nodes.size; n++) {
             int others = open - (room[n] && nodes.active[n] ? 1 : 0);
             reason[n] = bySlots || (loads.isHeard(nodes.name(n)) && !(use[n] < scarce) && others > 0);
-            // With no more than the mean a node is short because of something else, which stays. Where nodes do not say
-            // what they use, what they lead is made even within a narrow band, so any of them with a usual load is a
-            // reason.
+            // If a node is short of capacity with no more than the mean load, the shortage has another cause, and
+            // moving load would not fix it. For nodes that do not report their utilization, the leading load is
+            // balanced within a narrow band, so any such node with a normal load justifies balancing.
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;
     }
 
     /**
-     * Whether no shard has much more than its slots' part of the load, nor more than a node's; quick and steady loads
-     * have to agree.
+     * Returns whether the load is roughly proportional to the slots. No shard may be unusually hot or carry more than
+     * one node's fair share, according to both the short-term and the long-term average.
      */
     private static boolean isSpreadBySlots(ShardTable shards, int activeCount) {
         double slots = 0;
@@ -74,30 +75,35 @@ final class Shortage {
         return true;
     }
 
-    /** Whether the load of a node is a reason to split its shards. */
+    /** Returns whether the node's load justifies splitting its shards. */
     boolean isOn(int node) {
         return reason[node];
     }
 
-    /** Whether a node may be given load for the sake of one that is short. */
+    /** Returns whether the node may take load from a node that is short of capacity. */
     boolean leavesRoomOn(int node) {
         return room[node];
     }
 
-    /** Whether load is no reason to move anything, from whichever node: then slots and replicas are counted. */
+    /**
+     * Returns whether no node's load justifies moving anything. The planner then balances the numbers of slots and
+     * replicas instead.
+     */
     boolean isNowhere() {
         return nowhere;
     }
 
-    /** Whether one event loop could do what any two of a node's do, and not be short. */
+    /**
+     * Returns whether one of the node's event loops could do the work of two loops without becoming short of capacity.
+     */
     boolean couldDouble(int node) {
         return !(2 * use[node] >= PlanSettings.DEFAULT.balance().scarce());
     }
 
-    /** Why the load of a node is no reason. */
+    /** Returns the reason why the node's load is not spread, as text for operators. */
     String whyNot(int node) {
         return use[node] < scarce
                 ? "only " + Descriptions.percent(use[node]) + " of its capacity is in use"
-                : "no other node has capacity left for it";
+                : "no other node has capacity left for the load";
     }
 }

@@ -2,10 +2,10 @@ package io.elastickv.embedded.internal.placement.plan;
 
 import java.util.Arrays;
 
-/** The operations per second of some slots; the other ones have none. Immutable. */
+/** An immutable, sparse table of the operations per second of each slot. A slot without an entry has no load. */
 public final class SlotLoads {
 
-    /** Nothing is known of any slot. */
+    /** The empty table, which is used when no slot's load is known. */
     public static final SlotLoads UNKNOWN = new SlotLoads(new int[0], new double[0]);
 
     private final int[] slots;
@@ -23,11 +23,11 @@ public final class SlotLoads {
     }
 
     /**
-     * Of these.
+     * Returns a table with copies of the given arrays.
      *
-     * @param slots the slots, ascending
-     * @param loads the load of each
-     * @throws IllegalArgumentException if the arrays do not fit or the slots do not ascend
+     * @param slots the slots in ascending order
+     * @param loads the load of each slot
+     * @throws IllegalArgumentException if the arrays differ in length or the slots are not strictly ascending
      */
     public static SlotLoads of(int[] slots, double[] loads) {
         if (slots.length != loads.length) {
@@ -35,13 +35,14 @@ public final class SlotLoads {
         }
         for (int i = 1; i < slots.length; i++) {
             if (slots[i] <= slots[i - 1]) {
-                throw new IllegalArgumentException("slot " + slots[i] + " after slot " + slots[i - 1]);
+                throw new IllegalArgumentException(
+                        "the slots must be ascending, but slot " + slots[i] + " follows slot " + slots[i - 1]);
             }
         }
         return new SlotLoads(slots.clone(), loads.clone());
     }
 
-    /** The sums of both, slot by slot; without the slots that have no load. */
+    /** Returns the slot-by-slot sum of both tables, omitting the slots without load. */
     public SlotLoads plus(SlotLoads other) {
         int[] sumSlots = new int[slots.length + other.slots.length];
         double[] sums = new double[sumSlots.length];
@@ -60,15 +61,15 @@ public final class SlotLoads {
         return new SlotLoads(Arrays.copyOf(sumSlots, count), Arrays.copyOf(sums, count));
     }
 
-    /** The load of a slot. */
+    /** Returns the load of a slot, or 0 if the slot has no entry. */
     public double of(int slot) {
         int at = Arrays.binarySearch(slots, slot);
         return at < 0 ? 0 : loads[at];
     }
 
-    /** Told of a slot and its load. */
+    /** A callback that receives each slot and its load. */
     public interface Visitor {
-        /** Called once for each, in ascending order. */
+        /** Receives one slot. The slots are visited in ascending order. */
         void visit(int slot, double load);
     }
 
@@ -79,12 +80,12 @@ public final class SlotLoads {
         }
     }
 
-    /** The sum. */
+    /** Returns the sum of all loads. */
     public double total() {
         return total;
     }
 
-    /** The slot with the most load, the lowest of several; -1 if none has any. */
+    /** Returns the slot with the highest load, or -1 if no slot has any load. In a tie, the lowest slot wins. */
     public int hottest() {
         int best = -1;
         double most = 0;

@@ -6,32 +6,38 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where to split a shard. A slot with more than half of the load becomes a shard of its own. Otherwise the prefix sums
- * of the slots' loads, in the order of the slots, give the cut with the most even halves; if no cut is even enough,
- * because a heavy slot lies across the middle, a window of the slots is taken out instead and the old shard keeps both
- * ends.
+ * The slots that a split moves to the new shard, and the methods that choose them.
  *
- * <p>A cut between two of the storage's buckets is preferred to one that is little more even: whole buckets are handed
- * over as they are, while the entries of one that is cut have to be moved afterwards, on the loop that serves callers.
+ * <p>A slot with more than half of the shard's load becomes a shard of its own. Otherwise, the prefix sums of the
+ * slots' loads yield the cut with the most even halves. If a heavy slot near the middle makes every cut too uneven, a
+ * window of consecutive slots is split off instead, and the slots on both sides of the window are not part of the new
+ * shard.
  *
- * @param childSlots what the new shard gets
- * @param part its part of the load, 0 to 1
- * @param isolated the slot that is isolated, -1 if none is
+ * <p>A cut at a boundary between storage buckets is preferred to a slightly more even cut inside a bucket. Whole
+ * buckets pass to the new shard without copying. The entries of a divided bucket have to be moved afterwards, on the
+ * event loop that also serves requests.
+ *
+ * @param childSlots the slots of the new shard
+ * @param part the new shard's fraction of the load, from 0 to 1
+ * @param isolated the slot that becomes a shard of its own, or -1 if there is none
  */
 record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
 
-    /** The storage's buckets begin at the multiples of this. */
+    /** The number of slots in a storage bucket. Buckets start at multiples of this number. */
     static final int SLOTS_OF_BUCKET = 256;
 
-    /** How much more uneven a cut between two buckets may be than the best one. */
+    /** The additional imbalance that is accepted for a cut at a bucket boundary, compared with the most even cut. */
     private static final double BORDER_ALLOWANCE = 0.1;
 
-    /** The difference of both parts, in terms of the whole. */
+    /** Returns the difference between the loads of the two parts, as a fraction of the total load. */
     double imbalance() {
         return Math.abs(1 - 2 * part);
     }
 
-    /** By load; null if no split is at most as uneven as {@code maxImbalance}, or nothing is known of the slots. */
+    /**
+     * Chooses a split that divides the load evenly or isolates a dominant slot. Returns null if every split is more
+     * uneven than {@code maxImbalance} or if the slots' loads are unknown.
+     */
     static @Nullable SplitPoint byLoad(List<SlotRange> slots, SlotLoads loads, double maxImbalance) {
         int[] slot = flatten(slots);
         double[] before = new double[slot.length + 1];
@@ -67,7 +73,10 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
         return best.imbalance() <= maxImbalance ? best : null;
     }
 
-    /** The most even cut between two buckets, if it is nearly as good as {@code best}. */
+    /**
+     * Returns the most even cut at a bucket boundary if that cut is nearly as even as {@code best}. Otherwise, returns
+     * {@code best}.
+     */
     private static SplitPoint betweenBuckets(
             int[] slot, double[] before, double total, SplitPoint best, double maxImbalance) {
         double most = Math.min(maxImbalance, best.imbalance() + BORDER_ALLOWANCE);
@@ -83,8 +92,8 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * The last slots, with about {@code part} of the load, 0 to 1; null if no cut is near it, or nothing is known of
-     * the slots.
+     * Chooses the shard's last slots so that they carry about the fraction {@code part} of the load. Returns null if no
+     * cut comes close to that fraction or if the slots' loads are unknown.
      */
     static @Nullable SplitPoint tail(List<SlotRange> slots, SlotLoads loads, double part) {
         int[] slot = flatten(slots);
@@ -106,13 +115,16 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
         return best;
     }
 
-    /** By the number of slots; null if there is only one. */
+    /** Chooses a split into two halves with the same number of slots. Returns null if the shard has only one slot. */
     static @Nullable SplitPoint inTheMiddle(List<SlotRange> slots) {
         int[] slot = flatten(slots);
         return slot.length < 2 ? null : of(slot, slot.length / 2, slot.length, 0.5, -1);
     }
 
-    /** The run of slots whose load is nearest to half, by two pointers, if it is nearer than {@code best}. */
+    /**
+     * Uses two pointers to find the window of slots whose load is closest to half of the total. Returns {@code best} if
+     * no window is more even.
+     */
     private static SplitPoint window(int[] slot, double[] before, double total, SplitPoint best) {
         double distance = best.imbalance() * total;
         int from = -1;

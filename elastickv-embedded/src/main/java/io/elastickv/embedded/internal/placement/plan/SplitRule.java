@@ -1,25 +1,29 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Splits what is too hot or too large. A shard is too hot if its leader's node is overloaded and either no node at all
- * could carry it or nothing but smaller pieces could be handed on: whole shards are transferred first, by the
- * {@link LeaderBalance}, and what a transfer solves is not split. The new shard is handed at once to the replica whose
- * node has the least to do. Load alone overloads no node: it has to be short of capacity (see {@link Shortage}).
+ * Splits shards that are too hot or too large.
  *
- * <p>Where nodes lead few shards each, whole ones cannot be spread evenly: once nothing else is left to do, a piece of
- * one makes up for the difference.
+ * <p>A shard is too hot if its leader's node is overloaded and moving the whole shard cannot help. That is the case if
+ * the shard would overload any node, or if the other nodes have room for only a part of the shard.
+ * {@link LeaderBalance} transfers whole shards first, and a shard is not split if a transfer solves the problem. A high
+ * share of the load alone does not make a node overloaded. The node must also be short of capacity (see
+ * {@link Shortage}). The leadership of the new shard is immediately transferred to the replica on the least loaded
+ * node.
+ *
+ * <p>If each node leads only a few shards, whole shards cannot be distributed evenly. In that case, once no other
+ * operation is running or planned, a part of one shard is split off to even out the difference.
  */
 final class SplitRule {
 
     private static final Rule RULE = Rule.SPLIT;
     /**
-     * A difference of which the half is at least this part of a shard is one that the {@link LeaderBalance} takes care
-     * of.
+     * If half of the load difference between two nodes is at least this fraction of a shard's cost,
+     * {@link LeaderBalance} can transfer the whole shard and no split is needed.
      */
     private static final double LEAST_FOR_TRANSFER = 0.75;
     /**
-     * What is led is worth a split only if it is at least this part of all load: with relieved keys it may be next to
-     * nothing.
+     * The minimum share of the total load that the leading load must have to justify a split for evenness. Under
+     * hot-key relief, the leading load can be almost zero.
      */
     private static final double LEAST_LED = 0.25;
 
@@ -59,7 +63,10 @@ final class SplitRule {
         }
     }
 
-    /** One split per node and round: the next one is decided with the loads that this one leads to. */
+    /**
+     * Splits the hottest eligible shard that the node leads. Each planning pass splits at most one shard per node, so
+     * that the next decision sees the resulting loads.
+     */
     private void splitHottestOf(int node) {
         int hottest = -1;
         double most = 0;
@@ -83,29 +90,36 @@ final class SplitRule {
             return false;
         }
         if (hotKeys.dominant(shard) != null) {
-            round.leave(RULE, shard, "a single key carries most of its load: it is relieved, not split");
+            round.leave(
+                    RULE,
+                    shard,
+                    "a single key carries most of the shard's load, so hot-key relief applies instead of a split");
             return false;
         }
         if (shards.state(shard).slotCount() < 2) {
-            round.leave(RULE, shard, "it is overloaded, but has a single slot");
+            round.leave(RULE, shard, "the shard is overloaded, but has a single slot and cannot be split");
             return false;
         }
         if (!round.isFree(shard)
                 || !round.hasPassed(
                         shards.state(shard).stamps().splitMillis(),
                         round.settings.cooldowns().splitMillis())) {
-            round.leave(RULE, shard, "it was split, or an operation on it failed, a moment ago");
+            round.leave(RULE, shard, "the shard is in the cooldown after a recent split or a failed operation");
             return false;
         }
         if (!round.isWhole(shard)) {
-            round.leave(RULE, shard, "it is overloaded, but a replica of it does not answer");
+            round.leave(RULE, shard, "the shard is overloaded, but one of its replicas does not answer");
             return false;
         }
-        return cost > balance.start() * round.meanLoad || onlyPiecesHelp(shard, node);
+        return cost > balance.start() * round.meanLoad || onlySplitHelps(shard, node);
     }
 
-    /** Whether a half could go where the whole could not: to another replica, or nowhere else at all. */
-    private boolean onlyPiecesHelp(int shard, int node) {
+    /**
+     * Returns whether the shard must be split to relieve the node. That is the case if no other replica can take over
+     * the whole shard's leadership, and either a replica can lead half of the shard or no other node can take the whole
+     * shard.
+     */
+    private boolean onlySplitHelps(int shard, int node) {
         double limit = nodes.load[node] - balance.gain() * round.meanLoad;
         boolean half = false;
         for (int i = 0; i < shards.replicaCount(shard); i++) {
@@ -132,7 +146,7 @@ final class SplitRule {
         return true;
     }
 
-    /** Whether the node of replica {@code i} could lead a part of the shard, and has capacity left for it. */
+    /** Returns whether replica {@code i} can lead a part of the shard and its node has spare capacity. */
     private boolean couldRelieve(int shard, int i) {
         return round.couldLead(shard, i) && round.shortage.leavesRoomOn(shards.node(shard, i));
     }
@@ -140,26 +154,31 @@ final class SplitRule {
     private void splitForLoad(int shard, int node) {
         SlotLoads loads = shards.load(shard).slots();
         if (loads.total() <= 0) {
-            round.leave(RULE, shard, "it is overloaded, but nothing is known of its slots' loads");
+            round.leave(RULE, shard, "the shard is overloaded, but the loads of its slots are not known yet");
             return;
         }
         SplitPoint point = SplitPoint.byLoad(shards.state(shard).slots(), loads, settings.imbalance());
         if (point == null) {
-            round.leave(RULE, shard, "no split of it is more even than " + Descriptions.percent(settings.imbalance()));
+            round.leave(
+                    RULE,
+                    shard,
+                    "every possible split of the shard has an imbalance above "
+                            + Descriptions.percent(settings.imbalance()));
             return;
         }
-        String why = "it carries " + Descriptions.share(shards.costOn(shard, node) / round.meanLoad)
-                + " of the mean of a node, " + nodes.name(node) + " is at "
+        String why = "the shard carries " + Descriptions.share(shards.costOn(shard, node) / round.meanLoad)
+                + " times the mean load of a node and " + nodes.name(node) + " carries "
                 + Descriptions.share(nodes.load[node] / round.meanLoad) + "; "
                 + (point.isolated() >= 0
                         ? "slot " + point.isolated() + " is isolated with " + Descriptions.percent(point.part())
                                 + " of its load"
                         : "the new shard gets " + Descriptions.percent(point.part()) + " of its load");
-        split(shard, point, heir(shard, point.part(), true), why);
+        split(shard, point, chooseChildLeader(shard, point.part(), true), why);
     }
 
     /**
-     * Takes half of the difference off the node that leads most, by a piece of a shard for the node of another replica.
+     * Splits a part off a shard on the node with the highest leading load, and transfers that part to another replica.
+     * The part is sized to carry half of the load difference between the two nodes.
      */
     private void splitForEvenness() {
         double mean = nodes.mean(nodes.steadyLead);
@@ -192,7 +211,7 @@ final class SplitRule {
                 if (cost >= most
                         && half >= cost * LEAST_FOR_TRANSFER
                         && round.sparesWhole(shards.leadCost[shard], high, other)) {
-                    return; // The whole shard can go there, once it may be moved again.
+                    return; // The whole shard can be transferred once its cooldown has ended.
                 }
                 if (half > most
                         && cost > half
@@ -211,10 +230,11 @@ final class SplitRule {
                     shards.load(best).slots(),
                     most / (shards.leadCost[best] * shards.steadiness[best]));
             if (point != null) {
-                String why = nodes.name(high) + " leads " + Descriptions.share(nodes.steadyLead[high] / mean)
-                        + " of the mean, " + nodes.name(to) + " " + Descriptions.share(nodes.steadyLead[to] / mean)
-                        + ", and no whole shard would make it more even; the new one gets "
-                        + Descriptions.percent(point.part()) + " of its load";
+                String why = nodes.name(high) + " carries " + Descriptions.share(nodes.steadyLead[high] / mean)
+                        + " times the mean leading load, " + nodes.name(to) + " carries "
+                        + Descriptions.share(nodes.steadyLead[to] / mean)
+                        + ", and transferring a whole shard would not improve the balance; the new shard gets "
+                        + Descriptions.percent(point.part()) + " of the shard's load";
                 split(best, point, to, why);
             }
         }
@@ -240,14 +260,14 @@ final class SplitRule {
             point = SplitPoint.inTheMiddle(shards.state(shard).slots());
         }
         if (point == null) {
-            round.leave(RULE, shard, "it is too large, but has a single slot");
+            round.leave(RULE, shard, "the shard is too large, but has a single slot and cannot be split");
             return;
         }
         split(
                 shard,
                 point,
-                heir(shard, point.part(), false),
-                "it has " + Descriptions.bytes(shards.state(shard).sizeBytes()) + ", more than "
+                chooseChildLeader(shard, point.part(), false),
+                "the shard holds " + Descriptions.bytes(shards.state(shard).sizeBytes()) + ", more than "
                         + Descriptions.bytes(settings.maxBytes()));
     }
 
@@ -262,13 +282,14 @@ final class SplitRule {
                         shards.state(shard).epoch(),
                         point.childSlots(),
                         to == NodeTable.UNKNOWN ? null : nodes.name(to)),
-                why + (to == NodeTable.UNKNOWN ? "" : " and is handed to " + nodes.name(to)));
+                why + (to == NodeTable.UNKNOWN ? "" : "; " + nodes.name(to) + " will lead the new shard"));
     }
 
     /**
-     * Whom to hand the new shard to: the least loaded one, unless it would have more than the leader's node has now.
+     * Returns the node that should lead the new shard, or {@link NodeTable#UNKNOWN} if no node qualifies. The least
+     * loaded replica is chosen, provided that its load would not exceed the current load of the leader's node.
      */
-    private int heir(int shard, double part, boolean forLoad) {
+    private int chooseChildLeader(int shard, double part, boolean forLoad) {
         int leader = shards.leader[shard];
         int best = NodeTable.UNKNOWN;
         for (int i = 0; i < shards.replicaCount(shard); i++) {

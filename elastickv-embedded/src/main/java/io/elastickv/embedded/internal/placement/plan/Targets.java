@@ -3,7 +3,10 @@ package io.elastickv.embedded.internal.placement.plan;
 import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Margin;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the node for a replica: by zone first, then by the least load. */
+/**
+ * Chooses the node for a new replica. Zones with fewer replicas of the shard are preferred, and then nodes with less
+ * load.
+ */
 final class Targets {
 
     private final Round round;
@@ -20,10 +23,10 @@ final class Targets {
     }
 
     /**
-     * Chooses; see {@link #chosen()} for the result.
+     * Chooses a node for a new replica of the shard. On success, {@link #chosen()} returns the node.
      *
      * @param leaving the node whose replica will be removed, or {@link NodeTable#UNKNOWN}
-     * @return why none can be chosen now, null if one was
+     * @return the reason why no node can be chosen at the moment, or null on success
      */
     @Nullable
     String choose(int shard, int leaving) {
@@ -33,7 +36,7 @@ final class Targets {
             return refusal;
         }
         if (!round.ledger.roomOutOf(shards.leader[shard])) {
-            return "budget: its leader's node serves as many states as it may";
+            return "budget: the leader's node has reached its limit of outgoing snapshots";
         }
         int bestZone = Integer.MAX_VALUE;
         for (int n = 0; n < nodes.size; n++) {
@@ -48,7 +51,7 @@ final class Targets {
                 }
             }
             return "no other node can take a replica: " + nodes.activeCount + " of " + nodes.size
-                    + " nodes are active, the replication factor is " + round.settings.replicationFactor();
+                    + " nodes are active, and the replication factor is " + round.settings.replicationFactor();
         }
         int best = -1;
         boolean doubtful = true;
@@ -64,26 +67,26 @@ final class Targets {
             }
         }
         if (best < 0) {
-            return "budget: all nodes that could take a replica are being sent as many states as they may";
+            return "budget: all nodes that could take a replica have reached their limit of incoming snapshots";
         }
         chosen = best;
         return null;
     }
 
-    /** The node that {@link #choose} chose. */
+    /** Returns the node from the last successful call of {@link #choose}. */
     int chosen() {
         return chosen;
     }
 
-    /** How much a node carries, by load and by count, in terms of the means. */
+    /** Returns how full a node is, as the sum of its replica count and its load, each relative to the mean. */
     double fill(int node) {
         double byCount = nodes.replicas[node] / meanReplicas;
         return round.loaded ? byCount + nodes.load[node] / round.meanLoad : byCount;
     }
 
-    /** Whether a node may be given a replica of the shard at all. */
+    /** Returns whether the node is eligible for a replica of the shard. */
     boolean fits(int shard, int node, long size) {
-        // Twice: the next checkpoint is written before the one that was fetched is deleted.
+        // The disk needs twice the size, because the next checkpoint is written before the fetched snapshot is deleted.
         return nodes.hostable[node]
                 && nodes.freeBytes[node] / 2 >= size
                 && !shards.isOn(shard, node)
@@ -95,7 +98,9 @@ final class Targets {
         return fits(shard, node, size) && round.memory.fits(shard, node, Margin.AMPLE);
     }
 
-    /** How many replicas of the shard are in a zone, without the one on {@code leaving}. */
+    /**
+     * Returns the number of the shard's replicas in a zone, excluding lost replicas and the replica on {@code leaving}.
+     */
     int inZone(int shard, int zone, int leaving) {
         int count = 0;
         for (int i = 0; i < shards.replicaCount(shard); i++) {
@@ -107,7 +112,7 @@ final class Targets {
         return count;
     }
 
-    /** Whether a replica may go from one node to the other without the zones being less evenly used. */
+    /** Returns whether a replica can move between the two nodes without making the spread over zones less even. */
     boolean keepsZones(int shard, int from, int to) {
         return nodes.zone[from] == nodes.zone[to]
                 || inZone(shard, nodes.zone[to], from) <= inZone(shard, nodes.zone[from], from);

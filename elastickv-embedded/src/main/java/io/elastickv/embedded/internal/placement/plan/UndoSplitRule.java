@@ -4,13 +4,15 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Undoes splits that spread nothing. Neighbours that have had the same leader and the same replicas for long put their
- * load where one shard would, but in smaller batches. On a busy node they stay apart, as they may be on two event
- * loops. One at a time, and only small ones: slots are not served while they move.
+ * Undoes splits that do not spread any load. Adjacent shards that have had the same leader and replica nodes for a long
+ * time load the same nodes as a single shard would, but with smaller batches. The shards stay separate on a busy node,
+ * because they may be running on two event loops.
+ *
+ * <p>The rule merges one pair at a time and only moves small shards, because slots are unavailable while they move.
  */
 final class UndoSplitRule {
 
-    /** What moves through the log in about a second. */
+    /** The amount of data that can pass through the log in about one second. */
     private static final long MAX_MOVED_BYTES = 64L << 20;
 
     private final Round round;
@@ -43,14 +45,17 @@ final class UndoSplitRule {
                 round.add(
                         Rule.MERGE,
                         new Operation.MergeShards(one.id(), one.epoch(), other.id(), other.epoch()),
-                        "it and shard " + other.id()
-                                + " have the same leader and replicas: their split spreads nothing");
+                        "this shard and shard " + other.id()
+                                + " have the same leader and replicas, so their split does not spread any load");
                 return;
             }
         }
     }
 
-    /** Whether it came of a split, is in use, and nothing was done to it for long, nor is its leader overloaded. */
+    /**
+     * Returns whether the shard is a candidate for a merge. The shard must result from a split, be in use, have had no
+     * operation for a long time, and have a leader whose node is not overloaded.
+     */
     private boolean isAtRest(int shard) {
         ShardState state = shards.state(shard);
         ShardStamps stamps = state.stamps();

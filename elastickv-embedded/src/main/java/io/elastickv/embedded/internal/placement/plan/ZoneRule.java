@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Spreads the replicas of each shard over the zones: one is moved if that makes two zones more even, that is if its
- * zone has at least two more of the shard's replicas than another one with a node that can take it.
+ * Spreads the replicas of each shard over the zones. A replica moves if its zone holds at least two more of the shard's
+ * replicas than another zone in which a node can take the replica.
  */
 final class ZoneRule {
 
@@ -37,7 +37,10 @@ final class ZoneRule {
             return;
         }
         if (!round.isWhole(shard)) {
-            round.leave(RULE, shard, "its zones are uneven, but a replica does not answer");
+            round.leave(
+                    RULE,
+                    shard,
+                    "the shard's replicas are spread unevenly over the zones, but a replica does not answer");
             return;
         }
         int before = targets.inZone(shard, nodes.zone[from], NodeTable.UNKNOWN);
@@ -54,13 +57,14 @@ final class ZoneRule {
                 RULE,
                 new Operation.MoveReplica(
                         shards.state(shard).id(), shards.state(shard).epoch(), nodes.name(from), nodes.name(to)),
-                "zone " + nodes.state(from).zone() + " has " + before + " of its replicas, zone "
+                "zone " + nodes.state(from).zone() + " has " + before + " of the shard's replicas, and zone "
                         + nodes.state(to).zone() + " has "
                         + targets.inZone(shard, nodes.zone[to], NodeTable.UNKNOWN));
     }
 
     /**
-     * The replica's node in the zone with the most replicas: not the leader if possible, and the one with most to do.
+     * Returns the node whose replica should leave the zone with the most replicas, or {@link NodeTable#UNKNOWN} if
+     * there is none. Followers are preferred to the leader, and then more heavily loaded nodes.
      */
     private int crowded(int shard) {
         int best = NodeTable.UNKNOWN;

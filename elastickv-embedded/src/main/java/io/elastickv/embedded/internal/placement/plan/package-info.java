@@ -1,64 +1,80 @@
 /**
- * What is to be done to the placement, decided by a pure function:
- * {@link io.elastickv.embedded.internal.placement.plan.Planner} takes one moment of the catalog, the loads and the
- * time, and gives operations with their reasons in figures, and what it did not do and why. It reads no clock, throws
- * no dice, does no I/O and keeps nothing between calls; the order of its inputs does not matter and equals are told
- * apart by number and name, so the same question has the same answer on every node.
+ * The planner, which decides which placement operations to start.
+ * {@link io.elastickv.embedded.internal.placement.plan.Planner} is a pure function of a consistent snapshot of the
+ * catalog, the loads and the time. The planner returns operations with their reasons, and also the actions that it did
+ * not take and why.
  *
- * <h2>A round</h2>
+ * <p>The planner reads no clock, uses no randomness, performs no I/O and keeps no state between calls. The order of its
+ * inputs is irrelevant, and ties are broken by id and name. The same input therefore produces the same plan on every
+ * node.
  *
- * A round begins with the cluster as it will be once all running operations have succeeded, and adds the effect of each
- * operation it plans, so that no problem is solved twice. The rules come in the order of
- * {@link io.elastickv.embedded.internal.placement.plan.Rule}, except that whole shards are transferred before any is
- * split:
+ * <h2>A planning pass</h2>
+ *
+ * A pass starts from a model of the cluster as it will be once all running operations have succeeded. Each planned
+ * operation updates the model, so that no problem is solved twice. The
+ * {@link io.elastickv.embedded.internal.placement.plan.Rule rules} are applied in this order:
  *
  * <ol>
- *   <li>Replication: nodes that were down longer than the grace period are replaced, the shards with the fewest voters
- *       to spare first; the replication factor is followed; what failed operations left behind is cleared away. Always
- *       add before remove, never without a quorum. Then zones.
- *   <li>Drains: leaderships first, then replicas, then leave to go.
- *   <li>A key with nearly all of a hot shard's load is relieved.
- *   <li>Adjacent shards that were cold for long are merged.
- *   <li>Leaders are transferred from overloaded nodes; return to where they are preferred; are evened out.
- *   <li>A shard on a node that is overloaded still is split, if no transfer could help or no node could carry it, and
- *       its new half handed over in the same operation. Where nodes lead few shards each, a piece of one is split off
- *       and handed over once nothing else is left to do, as whole ones cannot be spread within a tenth of the mean.
- *   <li>Replicas move by load, then by count where load says nothing.
- *   <li>When nothing else is to be done, a split is undone whose halves have had one leader and the same replicas for
- *       long.
+ *   <li>Replication is repaired, starting with the shards that are closest to losing their quorum. Replicas are
+ *       replaced if their nodes have been down for longer than the grace period. The replication factor is enforced,
+ *       and the leftovers of failed operations are removed. A replica is always added before another is removed, and
+ *       only while the shard has a quorum. Replicas are then spread over the zones.
+ *   <li>Draining nodes transfer their leaderships, then move their replicas, and are then released.
+ *   <li>A key that causes nearly all the load of a hot shard gets hot-key relief.
+ *   <li>Adjacent shards that have been cold for a long time are merged.
+ *   <li>Leaderships move off overloaded nodes, return to their preferred nodes, and are balanced.
+ *   <li>If a node is still overloaded, one of its shards is split, provided that no transfer can help or that no node
+ *       can carry the shard. The same operation transfers the leadership of the new shard. If each node leads only a
+ *       few shards, whole shards cannot be balanced to within 10 % of the mean. In that case, a part of one shard is
+ *       split off and transferred once there is no other work.
+ *   <li>Replicas are balanced by load, and then by count where the load does not determine their placement.
+ *   <li>When there is no other work, a split is undone if both halves have had the same leader and the same replica
+ *       nodes for a long time.
  * </ol>
  *
  * <h2>Load</h2>
  *
- * Each replica costs what its applying costs, the leader also what operations and bytes cost, as one figure:
- * nanoseconds of a core per second. Transfers and splits follow a mean over some seconds. Moves of data, and the fine
- * tuning of leaders, need the mean over half a minute to say the same; without that, a hot spot that moves every minute
- * drags data behind it.
+ * Load is expressed as a single cost in CPU nanoseconds per second. Every replica pays for applying log entries, and
+ * the leader also pays for each operation and byte. Leadership transfers and splits react to an average over a few
+ * seconds. Data moves and the fine balancing of leaders also require the 30-second average to agree. Without that
+ * condition, data would keep following a hot spot that moves every minute.
  *
- * <p>Nothing is done for the sake of load unless a node is short of capacity that another one has left: spreading makes
- * batches smaller, so every operation costs more ({@link io.elastickv.embedded.internal.placement.plan.Shortage}).
- * Where no shard stands out, and where nodes do not say what they use, their parts of the load decide alone.
+ * <p>Load is spread only if one node is short of capacity and another node has spare capacity, because spreading makes
+ * batches smaller and every operation more expensive (see
+ * {@link io.elastickv.embedded.internal.placement.plan.Shortage}). If no shard is unusually hot, or if the nodes do not
+ * report their utilization, only the nodes' shares of the load matter.
  *
- * <h2>Why it comes to rest</h2>
+ * <h2>Why the planner converges</h2>
  *
- * Nothing starts below {@code start} times the mean, and then it goes on to {@code stop}. A transfer or move must leave
- * the higher one of its two nodes lower by a clear {@code gain}, so it lowers the sum of the squares of the loads by at
- * least twice its cost times that gain, and under an unchanged load there can be neither a cycle nor an endless
- * sequence. What evens out a second measure (leaders, counts) may not take a node above {@code stop} in the first.
- * Shards much smaller than their node's average are not worth an operation. A shard that was moved is left alone for a
- * while; transfers have a budget per minute, which bounds what a load costs that changes faster than it can be
- * followed. While a node is away for a moment, no replica moves for the sake of balance.
+ * <ul>
+ *   <li>Balancing starts only when a node exceeds {@code start} times the mean, and then continues until the node
+ *       reaches {@code stop} times the mean.
+ *   <li>A transfer or a move must lower the higher load of its two nodes by at least {@code gain}. The operation thus
+ *       lowers the sum of the squared loads by at least twice its cost times that gain. Under a constant load, there
+ *       can be neither a cycle nor an endless sequence of operations.
+ *   <li>An operation that balances a secondary measure, such as leaders or replica counts, must not raise a node's
+ *       total load above {@code stop}.
+ *   <li>Shards that cost much less than the average on their node are not moved.
+ *   <li>A shard that was moved is left alone for a cooldown period.
+ *   <li>Transfers have a budget per minute, which bounds the churn when the load changes faster than the planner can
+ *       follow.
+ *   <li>No replica moves for balancing while a node is temporarily unreachable.
+ * </ul>
  *
  * <h2>Sources</h2>
  *
- * Effects of running operations in the next decision, limits per store and the order of leaders before regions: TiKV's
- * placement driver. Ranges split at the load's middle, replicas and leases moved by load, the minimum gain, the
- * fraction of the mean at which it begins, the five minutes of grace: CockroachDB's allocator and store rebalancer.
- * Isolation of a hot item and splits that are refused where they cannot help: DynamoDB (Elhemali et al., USENIX ATC
- * 2022). Sum of squares as the potential: the usual argument for diffusive load balancing (Cybenko, 1989). Hot keys:
- * Space-Saving (Metwally et al., 2005).
+ * <ul>
+ *   <li>TiKV's placement driver accounts for running operations in the next decision, limits the operations per store,
+ *       and balances leaders before regions.
+ *   <li>CockroachDB's allocator and store rebalancer split ranges at the middle of their load, and move replicas and
+ *       leases by load. They are also the source of the minimum gain, the threshold relative to the mean, and the
+ *       five-minute grace period.
+ *   <li>DynamoDB isolates a hot item and refuses splits that cannot help (Elhemali et al., USENIX ATC 2022).
+ *   <li>The sum of squares is the usual potential function for diffusive load balancing (Cybenko, 1989).
+ *   <li>Hot keys are detected with the Space-Saving algorithm (Metwally et al., 2005).
+ * </ul>
  *
- * <p>Large because each rule has a class, and all of them work on the tables of one round.
+ * <p>Large because each rule has its own class, and all rules work on the tables of one planning pass.
  */
 @NullMarked
 package io.elastickv.embedded.internal.placement.plan;

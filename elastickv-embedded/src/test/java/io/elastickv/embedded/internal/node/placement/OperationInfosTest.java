@@ -21,15 +21,15 @@ class OperationInfosTest {
     void theCatalogIsNoShard() {
         PlannedOperation ofShard = added(3);
         assertThat(ofShard.shard()).hasValue(3);
-        assertThat(ofShard.what()).isEqualTo("a replica of shard 3 on n4");
+        assertThat(ofShard.what()).isEqualTo("add a replica of shard 3 on n4");
         PlannedOperation ofCatalog = added(Catalog.GROUP);
         assertThat(ofCatalog.shard()).isEmpty();
-        assertThat(ofCatalog.what()).isEqualTo("a replica of the catalog on n4");
+        assertThat(ofCatalog.what()).isEqualTo("add a replica of the catalog on n4");
     }
 
     @Test
     void aReliefNamesItsSlotAndNotItsKey() {
         assertThat(new Operation.RelieveKey(3, 1, 77, Bytes.utf8("secret")).description())
-                .isEqualTo("a key in slot 77 of shard 3 is relieved");
+                .isEqualTo("start hot-key relief for a key in slot 77 of shard 3");
     }
 }

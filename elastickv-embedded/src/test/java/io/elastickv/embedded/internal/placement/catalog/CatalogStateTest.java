@@ -179,7 +179,7 @@ public class CatalogStateTest {
                 state.edit()
                         .removeShard(3)
                         .put(new CatalogShard(9, 2, new SlotRange(12288, 16383), null, ShardStamps.NONE, List.of())),
-                "shard 9, and the next one is 4");
+                "shard 9, whose id was never allocated; the next shard id is 4");
     }
 
     private static void assertRefused(CatalogState state, CatalogEdit edit, String why) {
@@ -199,7 +199,7 @@ public class CatalogStateTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> next.apply(delta))
                 .withMessageContaining("revision 1")
-                .withMessageContaining("at 2");
+                .withMessageContaining("to revision 2");
         assertThatIllegalArgumentException().isThrownBy(() -> new CatalogDelta(2, 2, List.of()));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new CatalogDelta(
@@ -245,9 +245,13 @@ public class CatalogStateTest {
     @Test
     void whatIsNotKnownIsRefusedAndSaysWhich() {
         Map<String, byte[]> records = rich().records();
-        assertRecord(records, "{c}other", new byte[] {1}, "'{c}other' that is not known");
-        assertRecord(records, "{c}shard/x", new byte[] {1}, "'{c}shard/x' without a number");
-        assertRecord(records, "{c}node/n9", records.get("{c}node/n1"), "{c}node/n9 says it is n1");
+        assertRecord(records, "{c}other", new byte[] {1}, "unknown record '{c}other'");
+        assertRecord(records, "{c}shard/x", new byte[] {1}, "'{c}shard/x' does not end in a number");
+        assertRecord(
+                records,
+                "{c}node/n9",
+                records.get("{c}node/n1"),
+                "{c}node/n9 does not match its key: the content belongs to n1");
         byte[] newer = records.get("{c}node/n1").clone();
         newer[0] = 2;
         assertRecord(records, "{c}node/n1", newer, "{c}node/n1: of version 2");

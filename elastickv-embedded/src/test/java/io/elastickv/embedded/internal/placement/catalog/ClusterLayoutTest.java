@@ -162,7 +162,7 @@ class ClusterLayoutTest {
     void anotherVersionAndAnotherFileAreNamed() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ClusterLayout.ofText(golden().toText().replace("layout 1", "layout 4")))
-                .withMessageContaining("version 'elastickv-layout 4'");
+                .withMessageContaining("format 'elastickv-layout 4'");
         for (String text : List.of("", "hello", "elastickv-layout 1\n", "crc32c=00000000")) {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> ClusterLayout.ofText(text))
@@ -218,7 +218,7 @@ class ClusterLayoutTest {
                 .isEmpty();
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> one.merged(new ClusterLayout(members(2), 8, 3)))
-                .withMessageContaining("is of cluster");
+                .withMessageContaining("cannot merge the layout of cluster");
     }
 
     private static ClusterLayout joined() {

@@ -276,7 +276,7 @@ class PlacementDriverTest {
         rig.rounds(4 * 60);
 
         assertThat(rig.state().nodes().keySet()).containsExactly("n1", "n2", "n3", "n4");
-        assertThat(rig.decided).anyMatch(what -> what.startsWith("node n5 is gone"));
+        assertThat(rig.decided).anyMatch(what -> what.startsWith("node n5 was removed from the cluster"));
         assertThat(rig.ended)
                 .filteredOn(past -> past.operation() instanceof Operation.ReplaceDeadReplica)
                 .isNotEmpty()
@@ -298,7 +298,7 @@ class PlacementDriverTest {
         CatalogNode node = rig.state().nodes().get("n4");
         assertThat(node.lifecycle()).isEqualTo(NodeState.Lifecycle.ACTIVE);
         assertThat(node.joinedMillis()).isGreaterThan(0);
-        assertThat(rig.decided).contains("node n4 joins", "node n4 has joined");
+        assertThat(rig.decided).contains("node n4 is joining", "node n4 has joined");
         assertThat(rig.world.groups.values())
                 .filteredOn(group -> group.replicas.containsKey("n4"))
                 .hasSizeGreaterThanOrEqualTo(4);
@@ -363,7 +363,7 @@ class PlacementDriverTest {
             rig.settle(4000, 60);
             rig.check();
         }
-        assertThat(rig.decided).contains("the replication factor is 5, it was 3");
+        assertThat(rig.decided).contains("the replication factor changed from 3 to 5");
     }
 
     @Test
@@ -394,18 +394,18 @@ class PlacementDriverTest {
         String d2 = rig.state().nodes().get("n2").nodeId();
 
         assertThat(rig.refused(new Request.Join("n2", "10.0.0.2", 7802, "other", "", ClusterVersion.CURRENT)))
-                .contains("a node named n2 is a member")
+                .contains("a node named n2 is already a member")
                 .contains("10.0.0.2:7802");
         assertThat(rig.refused(new Request.Join("n9", "10.0.0.2", 7802, "d9", "", ClusterVersion.CURRENT)))
-                .contains("that of node n2");
+                .contains("belongs to node n2");
         assertThat(rig.refused(new Request.Join("n9", "10.0.0.9", 7802, d2, "", ClusterVersion.CURRENT)))
-                .contains("that of node n2");
+                .contains("belongs to node n2");
         assertThat(rig.refused(new Request.Split(9, 1))).contains("no shard 9");
         assertThat(rig.refused(new Request.Split(1, 4096)))
                 .contains("4096-8191")
-                .contains("not the first");
+                .contains("not at the first");
         assertThat(rig.refused(new Request.Merge(3))).contains("no shard follows shard 3");
-        assertThat(rig.refused(new Request.Move(0, "n1", "n2"))).contains("has a replica on n2 already");
+        assertThat(rig.refused(new Request.Move(0, "n1", "n2"))).contains("already has a replica on n2");
         assertThat(rig.refused(new Request.Move(0, "n9", "n2"))).contains("no replica on n9");
         assertThat(rig.refused(new Request.Add(0, "n9"))).contains("no node n9");
         assertThat(rig.refused(new Request.Transfer(0, "n9"))).contains("n9");
@@ -462,7 +462,7 @@ class PlacementDriverTest {
         rig.request(new Request.Abandon(move));
         rig.settle(100, 2);
         assertThat(last(rig).outcome()).isEqualTo(Outcome.UNDONE);
-        assertThat(last(rig).why()).contains("an operator has abandoned it");
+        assertThat(last(rig).why()).contains("an operator has abandoned the operation");
         assertThat(rig.world.groups.get(0).replicas.keySet()).containsExactly("n1", "n2", "n3");
 
         long merge = rig.request(new Request.Merge(1));
@@ -583,7 +583,9 @@ class PlacementDriverTest {
         rig.driver.forget();
         rig.settle(4 * 62, 2);
         assertThat(last(rig).outcome()).isEqualTo(Outcome.FAILED);
-        assertThat(last(rig).why()).startsWith("some slots are merged, the others stay: no progress for 30 s");
+        assertThat(last(rig).why())
+                .startsWith("only some slots are merged, and the remaining slots stay in the right shard:"
+                        + " no progress for 30 s");
         assertThat(rig.state().shards()).containsKey(2);
         assertThat(rig.state().shards().get(1).slots().size()).isEqualTo(whole + 1000);
         rig.world.fates = () -> FakeWorld.Fate.DONE;
@@ -622,7 +624,7 @@ class PlacementDriverTest {
         rig.rounds(8);
         DryRun plan = rig.driver.plan(rig.world.now);
         assertThat(plan.shards().operations()).isEmpty();
-        assertThat(plan.describe()).contains("node n7 is not empty: nothing certain is known of the replicas of");
+        assertThat(plan.describe()).containsPattern("node n7 is not empty: the current replicas of .* are not known");
         assertThat(rig.state().nodes()).containsKey("n7");
     }
 

@@ -53,8 +53,9 @@ class ScalingTest {
         Scaling.Decision decision = after(1, nodes(3, 1000));
         assertThat(decision.add()).as("3000 operations/s are 600 on 5 nodes").isEqualTo(2);
         assertThat(decision.reason())
-                .isEqualTo("3000 operations/s on 3 nodes are 100 % of what they can do, the target is 60 % for 30 s");
-        assertThat(after(60, nodes(3, 1000)).reason()).contains("changed a moment ago");
+                .isEqualTo(
+                        "3000 operations/s on 3 nodes are 100 % of their capacity against a target of 60 % for 30 s");
+        assertThat(after(60, nodes(3, 1000)).reason()).contains("changed recently");
         assertThat(after(60, nodes(3, 1000)).add()).as("they did not come").isEqualTo(0);
         assertThat(after(31, nodes(3, 1000)).add()).isEqualTo(2);
     }
@@ -83,7 +84,7 @@ class ScalingTest {
         assertThat(after(299, nodes(6, 200)).remove()).isEmpty();
         Scaling.Decision decision = after(1, nodes(6, 200));
         assertThat(decision.remove()).containsExactly("n6", "n5", "n4");
-        assertThat(decision.reason()).contains("20 %").contains("3 are enough");
+        assertThat(decision.reason()).contains("20 %").contains("3 nodes are enough");
     }
 
     @Test
@@ -113,7 +114,7 @@ class ScalingTest {
         List<Scaling.Node> draining = nodes(5, 100);
         draining.set(4, new Scaling.Node("n5", "", Lifecycle.DRAINING, true, 5, 0));
         assertThat(after(600, draining).remove()).isEmpty();
-        assertThat(after(60, nodes(4, 100)).reason()).as("it has just gone").contains("changed a moment ago");
+        assertThat(after(60, nodes(4, 100)).reason()).as("it has just gone").contains("changed recently");
         memory = Memory.NONE;
         List<Scaling.Node> missed = nodes(4, 1000);
         missed.set(0, new Scaling.Node("n1", "", Lifecycle.ACTIVE, false, 1, 0));

@@ -222,7 +222,7 @@ final class PlannerTest {
         shard(1, "b", "a", "c");
         change("a", NodeState.active("a", "").with(NodeState.Lifecycle.DRAINING));
         assertThat(operations()).isEmpty();
-        assertThat(plan().describe()).contains("2 of 3 nodes are active, the replication factor is 3");
+        assertThat(plan().describe()).contains("2 of 3 nodes are active, and the replication factor is 3");
     }
 
     @Test
@@ -389,7 +389,7 @@ final class PlannerTest {
             load(i, 100, 100, 100, 100);
         }
         assertThat(operations()).containsExactly(new Operation.SplitShard(0, 1, List.of(new SlotRange(2, 99)), "b"));
-        assertThat(plan().describe()).contains("a leads 1.23 of the mean, b 0.92", "50 %");
+        assertThat(plan().describe()).contains("a carries 1.23 times the mean leading load, b carries 0.92", "50 %");
         shards.set(0, SimulatedCluster.stamped(shards.get(0), ShardStamps.NONE.transferred(NOW - 1000)));
         assertThat(operations())
                 .as("another one than that which was moved")
@@ -540,7 +540,7 @@ final class PlannerTest {
                     List.of("c", "a", "b").get(i % 3));
         }
         assertThat(plan().operations()).isNotEmpty().allMatch(step -> step.rule() == Rule.COUNT_BALANCE);
-        assertThat(plan().operations().get(0).reason()).contains("has 8 replicas", "d 0", "the mean is 6.0");
+        assertThat(plan().operations().get(0).reason()).contains("has 8 replicas", "d has 0", "the mean is 6.0");
     }
 
     @Test
@@ -564,7 +564,10 @@ final class PlannerTest {
         settings = settings.with(Automation.OFF);
         assertThat(operations()).isEmpty();
         assertThat(plan().describe())
-                .contains("automation is OFF", "of shard 1 become a shard", "replica of shard 2 on c");
+                .contains(
+                        "automation is OFF",
+                        "of shard 1 into a new shard",
+                        "replica of shard 2 on d with a replica on c");
         settings = settings.with(Automation.REPAIRS);
         assertThat(operations()).containsExactly(new Operation.ReplaceDeadReplica(2, 1, "d", "c"));
     }

@@ -51,7 +51,7 @@ final class ShortageTest {
         assertThat(PlannerSimulationTest.hottest(cluster)).isGreaterThan(2);
         assertThat(cluster.started).as(cluster.counts.toString()).isZero();
         assertThat(cluster.last.describe())
-                .contains("of the mean load, but only 2")
+                .contains("times the mean load, but only 2")
                 .contains("% of its capacity is in use");
     }
 
@@ -111,7 +111,7 @@ final class ShortageTest {
         cluster.nodes.keySet().forEach(node -> cluster.otherwiseUsed.put(node, 0.95));
         cluster.steps(300);
         assertThat(cluster.started).as(cluster.counts.toString()).isZero();
-        assertThat(cluster.last.describe()).contains("no other node has capacity left for it");
+        assertThat(cluster.last.describe()).contains("no other node has capacity left for the load");
         cluster.unheard.add("n104");
         cluster.steps(30);
         assertThat(cluster.started)
