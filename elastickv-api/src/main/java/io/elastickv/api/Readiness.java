@@ -39,7 +39,9 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
      * the only survivor among those shards' existing replicas.
      *
      * <p>The result does not depend on the health of other nodes, which makes this method suitable for a readiness
-     * probe. If a node checks itself while a shard has no leader, the node keeps its previous readiness.
+     * probe. If a node checks itself while a shard has no leader, the node keeps its previous readiness. The exceptions
+     * are a node that has stopped serving, and a node that reaches neither a founder of its cluster nor the majority of
+     * any shard. Such a node is not ready.
      *
      * @return {@code true} if {@link #missing()} is empty
      */

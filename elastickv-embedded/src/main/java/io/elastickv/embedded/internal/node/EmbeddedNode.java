@@ -37,6 +37,7 @@ import io.elastickv.embedded.internal.node.control.ReadinessCheck;
 import io.elastickv.embedded.internal.node.control.SlotMoves;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
+import io.elastickv.embedded.internal.node.membership.Abandonment;
 import io.elastickv.embedded.internal.node.membership.ClusterEntry;
 import io.elastickv.embedded.internal.node.membership.Gossip;
 import io.elastickv.embedded.internal.node.membership.Membership;
@@ -108,6 +109,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     private final ControlProtocol control;
     private final NodePlacement placement;
     private final ClusterEntry entry;
+    private final Abandonment abandonment;
     private final Gossip gossip;
     private final Departure departure;
     private final BackupService backups;
@@ -197,9 +199,10 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 placement.catalog(),
                 leaders::announce);
         this.bootstrap = new Bootstrap(context, storage, loops::of, membership, placement);
+        this.abandonment = new Abandonment(context, () -> entry.hello().layout(), this::refuse);
         this.otherClusters = directory == null
                 ? null
-                : new OtherClusters(config, directory, () -> store.blocking().size(), this::refuse);
+                : new OtherClusters(config, directory, () -> store.blocking().size(), abandonment);
         this.view = new LocalClusterView(
                 context,
                 membership,
@@ -258,6 +261,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
             storage.diagnostics().answerProbe(config.network().probePort());
         }
         enterCluster();
+        abandonment.begin();
         threads.every(STATUS_MILLIS, this::tellStatus);
         new Evictor(shards.values(), threads.readers(), clock, System::nanoTime).begin(threads, lifecycle::isOpen);
         new SessionKeeper(shards.values(), version, ReplicaGroup::clockMillis).begin(threads);
@@ -410,7 +414,9 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         groups.end();
         events.fire(new ClusterEvent.NodeFailed(reason));
         lifecycle.settle();
-        if (storage != null && NodeDirectory.hasCluster(storage.directory().path())) {
+        if (storage == null
+                ? membership.layout() != null
+                : NodeDirectory.hasCluster(storage.directory().path())) {
             // The others take it for gone then, and replace its replicas after the grace period if nobody starts it
             // again. One that is in no cluster goes on telling the other seeds what is wrong.
             threads.control(() -> NodeDisk.closeQuietly(channel));

@@ -182,7 +182,21 @@ final class LocalClusterView implements ClusterView {
         if (!names.contains(node)) {
             throw invalid("node = " + node + ": there is no such node, but " + names);
         }
-        return readiness.of(node, timeout);
+        boolean isSelf = node.equals(config.name());
+        Readiness found = readiness.of(node, isSelf && config.storageless(), timeout);
+        String outage = isSelf ? outage() : null;
+        return outage == null ? found : new Readiness(node, List.of(outage), found.needed());
+    }
+
+    /** Returns why every call through this node fails although the node may have all its data, or null. */
+    private @Nullable String outage() {
+        String reason = failure.get();
+        if (reason != null) {
+            return "node " + config.name() + " has stopped serving: " + reason;
+        }
+        return membership.isStranded()
+                ? "node " + config.name() + " reaches neither a founder of its cluster nor the majority of any shard"
+                : null;
     }
 
     @Override

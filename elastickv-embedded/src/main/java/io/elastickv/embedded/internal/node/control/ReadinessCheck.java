@@ -46,8 +46,12 @@ public final class ReadinessCheck {
         this.control = control;
     }
 
-    /** See {@link io.elastickv.api.ClusterView#readiness}. */
-    public Readiness of(String node, Duration timeout) {
+    /**
+     * See {@link io.elastickv.api.ClusterView#readiness}.
+     *
+     * @param storageless whether the node is known to store no data, so that no replica is expected on it
+     */
+    public Readiness of(String node, boolean storageless, Duration timeout) {
         long began = System.nanoTime();
         long deadlineNanos = began + Math.min(Timeouts.nanos(timeout), PATIENCE_NANOS);
         CatalogState known = catalog.get();
@@ -55,7 +59,7 @@ public final class ReadinessCheck {
             List<String> why = List.of("the cluster has not formed yet");
             return new Readiness(node, why, why);
         }
-        Map<Integer, GroupHealth> groups = groups(known);
+        Map<Integer, GroupHealth> groups = groups(known, storageless);
         Map<Integer, GroupHealth> open = new TreeMap<>(groups);
         do {
             open.entrySet().removeIf(group -> {
@@ -99,13 +103,13 @@ public final class ReadinessCheck {
         }
     }
 
-    private static Map<Integer, GroupHealth> groups(CatalogState known) {
+    private static Map<Integer, GroupHealth> groups(CatalogState known, boolean storageless) {
         int staying = (int) known.nodes().values().stream()
                 .filter(node -> node.lifecycle() != NodeState.Lifecycle.DRAINING)
                 .count();
         int wanted = Math.min(known.settings().replicationFactor(), staying);
         // Nobody would make the missing ones otherwise.
-        boolean isRepaired = known.settings().automation() != Automation.OFF;
+        boolean isRepaired = !storageless && known.settings().automation() != Automation.OFF;
         Map<Integer, GroupHealth> groups = new TreeMap<>();
         known.shards()
                 .keySet()

@@ -330,6 +330,18 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         return Files.exists(leftBehind(layout));
     }
 
+    /** Returns the ids of the clusters that the node has left. */
+    public List<String> leftClusters() {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.map(entry -> entry.getFileName().toString())
+                    .filter(entry -> entry.startsWith(LEFT))
+                    .map(entry -> entry.substring(LEFT.length()))
+                    .toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException("dataDirectory = " + directory + ": cannot be listed", e);
+        }
+    }
+
     /** Where what the directory had of a cluster is once the node has left that. */
     public Path leftBehind(ClusterLayout layout) {
         return directory.resolve(LEFT + layout.clusterIdText());

@@ -232,6 +232,7 @@ public final class ClusterEntry {
                         ClusterVersion.CURRENT,
                         contacts.discovery() != null),
                 () -> discoveredAnd(members).others(),
+                this::hasLeft,
                 channel.rpc()::call,
                 layout -> threads.control(() -> joined.accept(layout)),
                 refused);

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +28,7 @@ final class Joining {
 
     private final Join self;
     private final Supplier<List<PeerAddress>> addresses;
+    private final Predicate<ClusterLayout> left;
     private final Formation.Questions questions;
     private final Consumer<ClusterLayout> joined;
     private final Consumer<String> refused;
@@ -39,17 +41,20 @@ final class Joining {
     /**
      * For the node that says {@code self}.
      *
+     * @param left whether the node has left the given cluster, which it then does not enter again
      * @param joined told the layout with this node in it, on a transport thread
      * @param refused told why it is not let in, likewise
      */
     Joining(
             Join self,
             Supplier<List<PeerAddress>> addresses,
+            Predicate<ClusterLayout> left,
             Formation.Questions questions,
             Consumer<ClusterLayout> joined,
             Consumer<String> refused) {
         this.self = self;
         this.addresses = addresses;
+        this.left = left;
         this.questions = questions;
         this.joined = joined;
         this.refused = refused;
@@ -97,7 +102,9 @@ final class Joining {
         switch (answer.state()) {
             case DONE -> {
                 ClusterLayout layout = ClusterLayout.ofText(answer.text());
-                if (finish()) {
+                if (left.test(layout)) {
+                    again(address + " belongs to the cluster " + layout.clusterIdText() + ", which was given up");
+                } else if (finish()) {
                     joined.accept(layout);
                 }
             }

@@ -21,8 +21,10 @@ import io.elastickv.embedded.internal.node.replica.LocalReplicas;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.placement.catalog.Succession;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.Configuration;
@@ -37,6 +39,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -198,6 +201,21 @@ public final class Membership implements Greeting.Members {
     /** Whether a member has been away for so long that a node elsewhere may take its place. */
     public boolean isGone(String member) {
         return peers.silentMillis(member) >= GONE_MILLIS;
+    }
+
+    /**
+     * Returns whether this node has lost both the founders of its cluster and the majority of every shard. All calls
+     * through the node fail then, and the founders may have given the cluster up without being able to say so.
+     */
+    public boolean isStranded() {
+        ClusterLayout layout = layout();
+        Predicate<String> away = node -> isGone(node) && !peers.isUp(node);
+        return layout != null
+                && layout.initialMembers().stream().map(Member::name).allMatch(away)
+                && members.all().entrySet().stream()
+                        .filter(group -> group.getKey() != Catalog.GROUP)
+                        .map(group -> ShardMembers.nodes(group.getValue()))
+                        .allMatch(voters -> 2 * voters.stream().filter(away).count() >= voters.size());
     }
 
     /** Another node knows these directories that followed lost ones; not necessarily news. */

@@ -23,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -45,18 +44,18 @@ public final class OtherClusters {
     private final NodeConfig config;
     private final NodeDirectory directory;
     private final LongSupplier keys;
-    private final Consumer<String> left;
+    private final Abandonment abandonment;
     private volatile @Nullable Long enteredNanos;
 
     /**
      * @param keys counts what is in this node's cluster; may block, and throw
-     * @param left told why this node may take part in its cluster no more
+     * @param abandonment takes this node and the others out of their cluster
      */
-    public OtherClusters(NodeConfig config, NodeDirectory directory, LongSupplier keys, Consumer<String> left) {
+    public OtherClusters(NodeConfig config, NodeDirectory directory, LongSupplier keys, Abandonment abandonment) {
         this.config = config;
         this.directory = directory;
         this.keys = keys;
-        this.left = left;
+        this.abandonment = abandonment;
     }
 
     /** The node's cluster is new, or the node is new in it. */
@@ -76,13 +75,14 @@ public final class OtherClusters {
         if (own == null || hello == null || other == null || !isDispensable()) {
             return;
         }
-        directory.leave(own);
-        left.accept("the cluster " + other.clusterIdText() + " that node " + hello.name() + " at " + hello.address()
-                + " belongs to knows this node, which has lost its data directory and founded an empty cluster when"
-                + " nobody was there to tell it. Start it again: it comes back to that one, and what it has now is"
-                + " kept in "
-                + directory.leftBehind(own)
-                + ". If that cluster is not wanted any more, stop its nodes first");
+        abandonment.leave(
+                own,
+                "the cluster " + other.clusterIdText() + " that node " + hello.name() + " at " + hello.address()
+                        + " belongs to knows this node, which has lost its data directory and "
+                        + "founded an empty cluster when nobody was there to tell it. Start it again: it comes back to"
+                        + " that one, and what it has now is kept in "
+                        + directory.leftBehind(own)
+                        + ". If that cluster is not wanted any more, stop its nodes first");
     }
 
     /**
@@ -115,7 +115,8 @@ public final class OtherClusters {
 
     /**
      * What {@code stranger} says if its cluster misses this node and serves; else null. What members say is dropped by
-     * other clusters, so the question comes from a guest that is in none.
+     * other clusters, so the question comes from a guest that is in none. A stranger whose cluster this node has left
+     * is notified of that.
      */
     private @Nullable Hello ask(PeerAddress stranger, boolean discovered, Hello self, ClusterLayout own) {
         ChannelConfig guest = ChannelConfig.builder(
@@ -138,6 +139,11 @@ public final class OtherClusters {
                             Hello::decode)
                     .get(2 * TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
             ClusterLayout other = hello.layout();
+            if (other != null && directory.hasLeft(other)) {
+                call(channel, stranger, Abandonment.METHOD_ABANDONED, abandonment.noticeOf(other), answer -> true)
+                        .get(2 * TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+                return null;
+            }
             return other != null
                             && isMissed(self, own, other, discovered)
                             && (discovered || isServing(channel, self, other))

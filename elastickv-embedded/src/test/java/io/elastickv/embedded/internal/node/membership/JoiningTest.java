@@ -22,9 +22,11 @@ class JoiningTest {
     private final List<String> asked = new ArrayList<>();
     private final List<RpcCallback> pending = new ArrayList<>();
     private final List<String> outcomes = new ArrayList<>();
+    private boolean left;
     private final Joining joining = new Joining(
             new Join("n9", "cd", new PeerAddress("h", 9), ""),
             () -> List.of(new PeerAddress("h", 1), new PeerAddress("h", 2)),
+            layout -> left,
             (address, method, payload, timeoutNanos, callback) -> {
                 assertThat(method).isEqualTo(JoinProtocol.METHOD_JOIN);
                 assertThat(Join.decode(ByteBuffer.wrap(payload)).name()).isEqualTo("n9");
@@ -36,6 +38,16 @@ class JoiningTest {
 
     private void answer(State state, String text) {
         pending.remove(0).success(ByteBuffer.wrap(JoinProtocol.encode(new Answer(state, text))));
+    }
+
+    @Test
+    void aClusterThatTheNodeHasLeftIsNotEnteredAgain() {
+        left = true;
+        joining.poll();
+        answer(State.DONE, LAYOUT.toText());
+        assertThat(outcomes).isEmpty();
+        assertThat(joining.problem()).contains("was given up");
+        assertThat(joining.poll()).isTrue();
     }
 
     @Test

@@ -1,0 +1,166 @@
+package io.elastickv.embedded.internal.node.membership;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes all nodes out of a cluster that its founder has given up (see {@link OtherClusters}).
+ *
+ * <p>A node that leaves such a cluster notifies the nodes that it is connected to, and they leave in the same way.
+ * Nodes that were down or cut off are notified later: the data directory remembers the clusters that it has left, and
+ * its node notifies every node of those clusters that contacts it. A node that leaves stops serving, and enters the
+ * remaining cluster at its next start. Thread-safe.
+ *
+ * <pre>
+ * notice: sender's name | count u16, each: cluster id         (texts: u16 length, modified UTF-8; the answer is empty)
+ * </pre>
+ */
+public final class Abandonment {
+
+    /** RPC method: these clusters have been given up. Earlier releases ignore it. */
+    static final int METHOD_ABANDONED = 23;
+
+    private static final long TIMEOUT_NANOS = 1_000_000_000L;
+    private static final long NOTIFY_MILLIS = 1_000;
+    private static final byte[] NOTHING = {};
+
+    private record Notice(String sender, List<String> clusters) {
+
+        byte[] encode() {
+            return ByteWriter.encode(
+                    out -> out.putText(sender).putShort(clusters.size()).putEach(clusters, out::putText));
+        }
+
+        static Notice decode(ByteBuffer bytes) {
+            return ByteReader.decodeNext(
+                    "a notice of abandoned clusters",
+                    bytes,
+                    in -> new Notice(in.getText(), in.getList(in.getShort(), in::getText)));
+        }
+    }
+
+    private final String self;
+    private final @Nullable NodeDirectory directory;
+    private final NodeRpc rpc;
+    private final Peers peers;
+    private final NodeThreads threads;
+    private final Supplier<@Nullable ClusterLayout> layout;
+    private final Consumer<String> stop;
+    private final AtomicBoolean leaving = new AtomicBoolean();
+
+    /**
+     * Registers the handler of notices.
+     *
+     * @param layout returns the layout of this node's cluster, or null if the node is in none
+     * @param stop stops the node with the given reason
+     */
+    public Abandonment(NodeContext context, Supplier<@Nullable ClusterLayout> layout, Consumer<String> stop) {
+        this.self = context.config().name();
+        this.directory = context.directory();
+        this.rpc = context.channel().rpc();
+        this.peers = context.peers();
+        this.threads = context.threads();
+        this.layout = layout;
+        this.stop = stop;
+        rpc.register(METHOD_ABANDONED, (from, payload, responder) -> {
+            Notice notice = Notice.decode(payload);
+            responder.reply(NOTHING);
+            threads.control(() -> follow(notice));
+        });
+    }
+
+    /**
+     * Notifies the connected nodes for as long as this node is in no cluster. Once it is in one, the nodes of other
+     * clusters cannot connect, and {@link OtherClusters} notifies them.
+     */
+    public void begin() {
+        List<String> left = directory == null ? List.of() : directory.leftClusters();
+        if (!left.isEmpty()) {
+            threads.soonAndWhile(NOTIFY_MILLIS, () -> {
+                boolean searching = layout.get() == null;
+                if (searching) {
+                    notifyPeers(left, () -> {});
+                }
+                return searching;
+            });
+        }
+    }
+
+    private void follow(Notice notice) {
+        ClusterLayout own = layout.get();
+        if (own != null && notice.clusters.contains(own.clusterIdText())) {
+            leave(
+                    own,
+                    "node " + notice.sender + " reports that this node's cluster " + own.clusterIdText()
+                            + " was given up, because it was founded by accident beside an existing cluster. Start this"
+                            + " node again, and it joins the existing cluster"
+                            + (directory == null ? "" : ". Its present data is kept in " + directory.leftBehind(own)));
+        }
+    }
+
+    /** Records that this node has left its cluster, notifies the connected nodes, and stops the node. */
+    void leave(ClusterLayout own, String reason) {
+        if (!leaving.compareAndSet(false, true)) {
+            return;
+        }
+        try {
+            if (directory != null) {
+                directory.leave(own);
+            }
+        } catch (UncheckedIOException e) {
+            leaving.set(false); // The next contact with the other cluster tries again.
+            throw e;
+        }
+        notifyPeers(List.of(own.clusterIdText()), () -> stop.accept(reason));
+    }
+
+    /** Returns the notice that a cluster was given up. */
+    byte[] noticeOf(ClusterLayout left) {
+        return new Notice(self, List.of(left.clusterIdText())).encode();
+    }
+
+    /** Sends a notice to all connected nodes, and runs {@code then} when each has answered or timed out. */
+    private void notifyPeers(List<String> clusters, Runnable then) {
+        byte[] notice = new Notice(self, clusters).encode();
+        List<String> others = peers.others();
+        AtomicInteger pending = new AtomicInteger(others.size());
+        for (String peer : others) {
+            rpc.call(peer, METHOD_ABANDONED, notice, TIMEOUT_NANOS, new RpcCallback() {
+                @Override
+                public void success(ByteBuffer answer) {
+                    ended();
+                }
+
+                @Override
+                public void failure(RpcFailure failure) {
+                    ended();
+                }
+
+                private void ended() {
+                    if (pending.decrementAndGet() == 0) {
+                        then.run();
+                    }
+                }
+            });
+        }
+        if (others.isEmpty()) {
+            then.run();
+        }
+    }
+}
