@@ -162,9 +162,10 @@ public interface ClusterAdmin {
      *     empty directory may be omitted
      * @param timeout the maximum time to wait
      * @return the affected shards and the data that each may have lost
-     * @throws InvalidRequestException if a named node is not a member, or is connected and still has its data
-     * @throws UnavailableException if a member that is not named did not answer in time, or the shards did not elect
-     *     leaders in time
+     * @throws InvalidRequestException if a named node is not a member, or still has its data and is connected to this
+     *     node or to any member that is not named; or if all members are named
+     * @throws UnavailableException if a member that is not named did not answer or finish starting in time, or the
+     *     shards did not elect leaders in time
      */
     List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout);
 

@@ -131,9 +131,10 @@ public interface ClusterView {
      *     empty directory may be omitted
      * @param timeout the maximum time to wait
      * @return the affected shards, each with its most up-to-date surviving replica
-     * @throws InvalidRequestException if a named node is not a member, or is connected and still has its data
-     * @throws UnavailableException if a member that is not named does not answer in time, because that member may still
-     *     have the data
+     * @throws InvalidRequestException if a named node is not a member, or still has its data and is connected to this
+     *     node or to any member that is not named; or if all members are named
+     * @throws UnavailableException if a member that is not named does not answer or finish starting in time, because
+     *     that member may still have the data
      * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default List<LostMajority> lostMajorities(Set<String> lostNodes, Duration timeout) {
@@ -372,9 +373,10 @@ public interface ClusterView {
      *     empty directory may be omitted
      * @param timeout the maximum time to wait
      * @return the affected shards and the data that each may have lost
-     * @throws InvalidRequestException if a named node is not a member, or is connected and still has its data
-     * @throws UnavailableException if a member that is not named did not answer in time, or the shards did not elect
-     *     leaders in time
+     * @throws InvalidRequestException if a named node is not a member, or still has its data and is connected to this
+     *     node or to any member that is not named; or if all members are named
+     * @throws UnavailableException if a member that is not named did not answer or finish starting in time, or the
+     *     shards did not elect leaders in time
      * @deprecated Use {@link ClusterAdmin#goOnWithout} instead.
      */
     @Deprecated
