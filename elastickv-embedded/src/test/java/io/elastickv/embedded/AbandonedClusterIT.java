@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Node a loses its directory, founds a cluster that others join, and gives that cluster up when node b returns. */
+/**
+ * Tests that node a, which lost its directory and founded a new cluster that other nodes joined, abandons the new
+ * cluster when node b returns.
+ */
 @Timeout(240)
 final class AbandonedClusterIT {
 

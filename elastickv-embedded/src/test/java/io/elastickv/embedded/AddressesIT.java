@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Members that come back elsewhere, and clusters that are found by a discovery. {@link MovingPodsIT} has a real
- * network.
+ * Tests members that restart at a different address, and clusters that are found through discovery.
+ * {@link MovingPodsIT} covers address changes on a real network.
  */
 @Timeout(120)
 final class AddressesIT {

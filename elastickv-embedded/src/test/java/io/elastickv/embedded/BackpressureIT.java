@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** How a node refuses work: because there is too much of it, or because it is closing. */
+/** Tests how a node rejects requests when it is overloaded or closing. */
 final class BackpressureIT {
 
     private static final Bytes KEY = Bytes.utf8("key");

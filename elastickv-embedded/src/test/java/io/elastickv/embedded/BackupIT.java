@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Exports of whole clusters, and what comes back from them elsewhere. */
+/** Tests exporting a whole cluster and importing the backup into another cluster. */
 @Timeout(240)
 class BackupIT {
 
@@ -63,7 +63,7 @@ class BackupIT {
         return contents;
     }
 
-    /** A key of each shard. */
+    /** Returns one key from each shard. */
     private static List<Bytes> keyOfEachShard(LocalCluster cluster) {
         List<ShardInfo> shards = cluster.node(0).cluster().shards();
         List<Bytes> keys = new ArrayList<>();
@@ -78,8 +78,8 @@ class BackupIT {
     }
 
     /**
-     * Writes 1, 2, 3... to the same keys in the same order, each when the write before is acknowledged. At any moment
-     * the values along the chain do not grow, and differ by at most one.
+     * Writes 1, 2, 3 and so on to a fixed sequence of keys. Each write starts after the previous write is acknowledged.
+     * In a consistent snapshot, the values therefore never increase along the sequence, and differ by at most one.
      */
     private static final class CausalChain implements AutoCloseable {
 
@@ -242,7 +242,8 @@ class BackupIT {
                 CompletableFuture<BackupInfo> export = CompletableFuture.supplyAsync(
                         () -> client.backups().exportTo(file, LONG), task -> new Thread(task, "export").start());
                 if (round > 0) {
-                    // Amid the transfer, as far as can be told; in the first round before or amid the cut.
+                    // Aims the crash at the middle of the transfer. The first iteration skips this wait, so its crash
+                    // comes before or during the cut that fixes the backup's contents.
                     while (!export.isDone() && !hasUnfinished()) {
                         Thread.onSpinWait();
                     }
@@ -390,14 +391,14 @@ class BackupIT {
             }
             original = store.metadata(Bytes.utf8("hour7"));
             cluster.advanceClocks(Duration.ofSeconds(2));
-            // Seen dead by a reader: from here on they must not come back.
+            // Once a reader has seen these keys as expired, the keys must never reappear.
             for (int i = 0; i < 50; i++) {
                 assertThat(store.get(Bytes.utf8("second" + i))).isEmpty();
             }
             assertThat(cluster.node(0).backups().exportTo(file, LONG).entries()).isEqualTo(150);
         }
         try (LocalCluster target = LocalCluster.builder().nodes(1).shards(3).startAndAwaitReady()) {
-            target.stop(0); // a clock that jumps while a node runs is not believed at once
+            target.stop(0); // A running node does not immediately trust a clock jump.
             target.advanceClocks(Duration.ofMinutes(2));
             target.restart(0).awaitReady(LONG);
             ImportResult result = target.node(0).backups().importFrom(file, ImportMode.INTO_EMPTY, LONG);

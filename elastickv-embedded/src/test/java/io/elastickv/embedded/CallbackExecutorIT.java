@@ -21,7 +21,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Futures complete whatever the application's executor does, and never where a callback would hold up the node. */
+/**
+ * Tests that futures complete however the application's executor behaves, and never on a thread where a callback would
+ * block the node.
+ */
 @Timeout(60)
 class CallbackExecutorIT {
 
@@ -45,8 +48,8 @@ class CallbackExecutorIT {
     }
 
     /**
-     * As many pools are made that are to slow down whoever gives them work; here it waits for a task that waits for the
-     * node.
+     * Uses a pool that blocks the submitting thread when its queue is full, which is a common form of backpressure. The
+     * pool's running task in turn waits for the node.
      */
     @Test
     void theNodeGoesOnWhileTheExecutorMakesItWait() throws Exception {
@@ -62,7 +65,7 @@ class CallbackExecutorIT {
                 full.await();
                 return store.put(Bytes.utf8("key"), Bytes.utf8("value"));
             });
-            slowing.execute(() -> {}); // there is no room left
+            slowing.execute(() -> {}); // Fills the queue.
             CompletableFuture<Long> call = store.async().put(Bytes.utf8("other"), Bytes.utf8("value"));
             assertThat(task.get(20, TimeUnit.SECONDS)).isPositive();
             assertThat(call.get(20, TimeUnit.SECONDS)).isPositive();
@@ -122,7 +125,7 @@ class CallbackExecutorIT {
                 latch.await();
                 interrupted = false;
             } catch (InterruptedException e) {
-                // The executor ends; that is what the test waits for.
+                // The executor is shutting down, which the test is waiting for.
             }
         }
     }

@@ -42,7 +42,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Checkpoints in a real cluster: what they bound, what they survive, and what becomes of who was away too long. */
+/**
+ * Tests checkpoints in a real cluster: the limit they put on the log, recovery after failures, and catch-up of a
+ * replica that was down for too long.
+ */
 @Timeout(180)
 class CheckpointIT {
 
@@ -71,7 +74,7 @@ class CheckpointIT {
         return Bytes.copyOf(value);
     }
 
-    /** Puts so many values, some of them over one another, and remembers what was acknowledged last. */
+    /** Puts {@code count} values, some to the same key, and records the last acknowledged value of each key. */
     private static void fill(KeyValueStore store, SplittableRandom random, int count, Map<Bytes, Bytes> expected) {
         fill(
                 store,
@@ -104,7 +107,7 @@ class CheckpointIT {
         return contents;
     }
 
-    /** All replicas have the same, which is what was acknowledged. */
+    /** Waits until all replicas hold exactly the acknowledged values. */
     private static void awaitAgreement(LocalCluster cluster, Map<Bytes, Bytes> expected) {
         Awaitility.await("all replicas agree").atMost(PATIENCE).untilAsserted(() -> {
             Map<Bytes, VersionedValue> first = localContents(cluster.node(0), expected.keySet());
@@ -131,7 +134,7 @@ class CheckpointIT {
         try {
             return Files.size(file);
         } catch (IOException e) {
-            return 0; // deleted meanwhile
+            return 0; // The file was deleted concurrently.
         }
     }
 
@@ -150,7 +153,7 @@ class CheckpointIT {
             @Override
             public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
                 if (e instanceof NoSuchFileException) {
-                    return FileVisitResult.CONTINUE; // of an old checkpoint, deleted meanwhile
+                    return FileVisitResult.CONTINUE; // An old checkpoint's file was deleted concurrently.
                 }
                 throw e;
             }
@@ -176,7 +179,7 @@ class CheckpointIT {
         }
     }
 
-    /** Writes until each of these members has made so many checkpoints more. */
+    /** Writes until each of the given members has written {@code count} more checkpoints. */
     private static void fillUntilCheckpoints(
             LocalCluster cluster, SplittableRandom random, Map<Bytes, Bytes> expected, long count, int... members) {
         long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
@@ -193,8 +196,8 @@ class CheckpointIT {
     }
 
     /**
-     * Writes until the log of this member's only shard does not begin at its beginning any more: without a checkpoint
-     * it is lost.
+     * Writes until the member has truncated the log of its only shard, so that the shard cannot be recovered without a
+     * checkpoint.
      */
     private static void fillUntilTheLogNeedsACheckpoint(
             LocalCluster cluster, SplittableRandom random, Map<Bytes, Bytes> expected, int member) {
@@ -212,7 +215,7 @@ class CheckpointIT {
                 .customize(
                         (i, builder) -> builder.checkpoints(64 << 10, 4 << 20).segmentBytes(1 << 20))
                 .startAndAwaitReady()) {
-            // One shard is written to only once, and must not pin the log for the others.
+            // One shard receives a single write. That idle shard must not prevent the truncation of the shared log.
             Bytes rare = key(0);
             cluster.store(0).put(rare, Bytes.utf8("1"));
             int idle = cluster.shardOf(rare);
@@ -274,7 +277,7 @@ class CheckpointIT {
             assertThat(counts(cluster.node(present)).served()
                             + counts(cluster.node((away + 2) % 3)).served())
                     .isPositive();
-            // And it is a full member: with it and one other the cluster goes on.
+            // The returned node is a full member again, so it forms a majority with one other node.
             cluster.stop(present);
             cluster.store(away).put(key(0), Bytes.utf8("after"));
         }
@@ -385,8 +388,9 @@ class CheckpointIT {
             cluster.stop(2);
             checkpointFiles(cluster, 2, name -> name.endsWith(".bucket")).forEach(CheckpointIT::flip);
             cluster.restart(2);
-            // It has nothing yet: even a read of any staleness has to go elsewhere. Once the state arrives, what is
-            // read may be older than what all had agreed on, until the log after it is applied too; but never nothing.
+            // The node has no state yet, so even a read that accepts any staleness must go to another node. After the
+            // snapshot arrives, a read may return an older value until the rest of the log is applied, but must always
+            // find the key.
             agreed.forEach((key, newest) -> {
                 VersionedValue read = cluster.store(2)
                         .get(key, ReadConsistency.local())
@@ -401,7 +405,7 @@ class CheckpointIT {
                     .until(() -> counts(cluster.node(2)).installed() > 0);
             awaitAgreement(cluster, expected);
             cluster.awaitReady();
-            // What came is as good as what was written here: it survives a restart on its own.
+            // A received snapshot is as durable as a local checkpoint, so the node restarts without another snapshot.
             cluster.stop(2);
             cluster.restart(2);
             awaitAgreement(cluster, expected);

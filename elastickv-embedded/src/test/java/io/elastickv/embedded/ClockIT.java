@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nodes whose clocks are hours apart. */
+/** Tests nodes whose wall clocks differ by hours. */
 final class ClockIT {
 
     private static final Bytes KEY = Bytes.utf8("key");
@@ -35,7 +35,7 @@ final class ClockIT {
                 transfer(cluster, shard, fast);
                 cluster.store(slow).put(KEY, KEY, PutOptions.defaults().expireAfter(Duration.ofMillis(150)));
                 assertThat(cluster.store(slower).get(KEY)).isPresent();
-                // Asked of a node whose own clock says that there is an hour left, and more.
+                // Reads through a node whose own clock still gives the key more than an hour to live.
                 Awaitility.await()
                         .pollInterval(Duration.ofMillis(5))
                         .until(() -> cluster.store(slower).get(KEY).isEmpty());
@@ -58,7 +58,9 @@ final class ClockIT {
         }
     }
 
-    /** That of the leader, or those of all nodes, as they are in one place. */
+    /**
+     * The faulty clock is either the leader's clock or, because the nodes share a location, the clock of every node.
+     */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void clocksThatAreWrongForAMomentEndNoLives(int wrong) {
@@ -91,9 +93,9 @@ final class ClockIT {
     @ParameterizedTest
     @ValueSource(ints = {-1, 1})
     void locksAndTransactionsDoNotMindALeaderOrCallerWithAWrongClock(int hours) throws InterruptedException {
-        List<Bytes> keys = List.of(Bytes.utf8("{a}"), Bytes.utf8("{b}")); // of both shards
+        List<Bytes> keys = List.of(Bytes.utf8("{a}"), Bytes.utf8("{b}")); // One key in each shard.
         try (LocalCluster cluster = LocalCluster.builder().shards(2).startAndAwaitReady()) {
-            // Wrong from its start, as a leap would not be believed at first.
+            // The clock is wrong from the node's start, because a running node does not immediately trust a clock jump.
             cluster.stop(0);
             cluster.setClockOffset(0, Duration.ofHours(hours));
             cluster.restart(0);

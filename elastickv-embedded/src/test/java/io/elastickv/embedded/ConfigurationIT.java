@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes that are set up as people do it: lists in one text, names of one host that differ, and changes of mind. */
+/**
+ * Tests common configurations: lists given as one string, different names for the same host, and settings that are
+ * changed later.
+ */
 @Timeout(60)
 final class ConfigurationIT {
 

@@ -12,8 +12,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Writes a few hundred keys of different kinds, knows what the store must contain, and compares. One writer at a time;
- * a failed write is an error, so that the content is never in doubt.
+ * Writes a few hundred keys of different kinds, tracks the expected contents, and compares them with the store. Only
+ * one thread may write at a time. A failed write is an error, so the expected contents are always known.
  */
 final class ContentModel {
 
@@ -29,7 +29,7 @@ final class ContentModel {
         this.random = new SplittableRandom(seed);
     }
 
-    /** Writes {@code count} times. */
+    /** Performs {@code count} random writes. */
     void write(KeyValueStore store, int count) {
         Map<Bytes, Bytes> puts = new HashMap<>();
         for (int i = 0; i < count; i++) {
@@ -61,7 +61,7 @@ final class ContentModel {
         }
     }
 
-    /** What differs between the model and what {@code store} reads with {@code consistency}; empty if nothing does. */
+    /** Returns the differences between the model and the values that {@code store} reads with {@code consistency}. */
     List<String> differences(KeyValueStore store, ReadConsistency consistency) {
         List<String> differences = new ArrayList<>();
         content.forEach((name, expected) -> {
@@ -73,12 +73,12 @@ final class ContentModel {
         return differences;
     }
 
-    /** How many keys there are. */
+    /** Returns the number of keys that must exist. */
     long size() {
         return content.values().stream().filter(Optional::isPresent).count();
     }
 
-    /** Some key of the model. */
+    /** Returns a random key of the model. */
     Bytes someKey() {
         return Bytes.utf8("key-" + random.nextInt(KEYS));
     }

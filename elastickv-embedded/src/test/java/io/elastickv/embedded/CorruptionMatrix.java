@@ -34,10 +34,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Damages one member's files while it is down, one damage at a time, and starts it again: it may repair them, refuse to
- * start with a message that helps, or not notice, but never answer wrongly. After each damage the member's whole
- * content, as it has it itself, must be what was written. A refused member gets its file back, so the cluster is whole
- * again for the next.
+ * Corrupts the files of one stopped member (the victim) and restarts the member, with one corruption per run. The
+ * member may repair the files, refuse to start with a helpful message, or not notice the corruption. The member must
+ * never return a wrong result.
+ *
+ * <p>After each run, the member's local contents must equal the written data. If the member refuses to start, the
+ * original file is restored, so that the next run begins with a healthy cluster.
  */
 final class CorruptionMatrix implements AutoCloseable {
 
@@ -47,7 +49,7 @@ final class CorruptionMatrix implements AutoCloseable {
     private static final long CHECKPOINT_BYTES = 32 << 10;
     private static final long SEGMENT_BYTES = 128 << 10;
 
-    /** To look closer at some: a part of the names that the table has. */
+    /** Restricts the runs, for debugging, to the rows of the outcome table whose names contain this pattern. */
     private static final Pattern ONLY = Pattern.compile(System.getProperty("elastickv.corruption.only", ""));
 
     /** Words that tell an operator what to do. */
@@ -55,12 +57,15 @@ final class CorruptionMatrix implements AutoCloseable {
             Pattern.compile("restore|copy|empty director|remove|delete|replace|restart|correct the|use the version|give"
                     + " this node|wipe");
 
-    /** What a node says of damage that it gets over. */
+    /** Matches a log line about corruption from which the node recovers. */
     private static final Pattern MENTIONS_DAMAGE = Pattern.compile(
             "damaged|torn|corrupt|unreadable|cannot be read|not readable|checksum|falls? back|older checkpoint|ignored"
                     + "|ignoring|overwritten|removed|incomplete|rebuil[dt]|fetch|lost|snapshot");
 
-    /** That the rest came from the others: a state, or entries that were cut off the end of the log. */
+    /**
+     * Matches a log line showing that other nodes supplied missing data: a snapshot, or entries truncated from the end
+     * of the log.
+     */
     private static final Pattern MENTIONS_PEERS = Pattern.compile("fetched|rebuil[dt]|torn|cut off");
 
     private final LocalCluster cluster;
@@ -92,7 +97,7 @@ final class CorruptionMatrix implements AutoCloseable {
         model.write(cluster.store(0), 1_500);
     }
 
-    /** The regions of the victim's files, which is down. */
+    /** Returns the regions of the victim's files. The victim must be stopped. */
     private List<FileRegion> regions() {
         try {
             return NodeFileRegions.of(cluster.directoryOf(VICTIM));
@@ -102,9 +107,9 @@ final class CorruptionMatrix implements AutoCloseable {
     }
 
     /**
-     * One run: damages what was damaged least often so far, at a random place.
+     * Performs one run, which corrupts a random position in the region that has been corrupted least often.
      *
-     * @param kind what is done to the file
+     * @param kind the kind of corruption
      */
     void run(Damage.Kind kind) {
         runs++;
@@ -119,7 +124,7 @@ final class CorruptionMatrix implements AutoCloseable {
         undoLast();
         FileRegion region = choose(kind);
         if (random.nextInt(3) == 0) {
-            model.write(cluster.store(0), WRITES_BETWEEN); // it has something to catch up on, too
+            model.write(cluster.store(0), WRITES_BETWEEN); // The victim must also catch up on these writes.
         }
         try {
             Damage damage = Damage.inflict(region, kind, random);
@@ -146,7 +151,9 @@ final class CorruptionMatrix implements AutoCloseable {
         }
     }
 
-    /** The region, or of cuts and missing files the kind of file, that had its turn least often. */
+    /**
+     * Returns the region that has been chosen least often. Truncations and deletions are counted per file type instead.
+     */
     private FileRegion choose(Damage.Kind kind) {
         Map<String, List<FileRegion>> choices = new TreeMap<>();
         for (FileRegion region : regions()) {
@@ -168,7 +175,10 @@ final class CorruptionMatrix implements AutoCloseable {
         return regions.get(random.nextInt(regions.size()));
     }
 
-    /** How often the least damaged region was damaged, by this kind of damage, when all have had their turn. */
+    /**
+     * Returns the minimum number of times that a region has received this kind of corruption. The result is meaningful
+     * once every region has been chosen.
+     */
     int rounds(Damage.Kind kind) {
         return inflicted.entrySet().stream()
                 .filter(entry -> entry.getKey().startsWith(kind + " "))
@@ -178,8 +188,8 @@ final class CorruptionMatrix implements AutoCloseable {
     }
 
     /**
-     * Ends the victim and leaves its files as a SIGKILL would: without what the log writes at its end. It is cut off
-     * first, so that it can promise nothing to anybody after the copy was taken.
+     * Stops the victim and leaves its files as SIGKILL would, without the data that the log writes when closing. The
+     * victim is isolated first, so that it cannot acknowledge anything after its files are copied.
      */
     private void endAsIfKilled() {
         cluster.isolate(VICTIM);
@@ -229,7 +239,7 @@ final class CorruptionMatrix implements AutoCloseable {
                 : messages.isEmpty() ? Outcome.NO_EFFECT : Outcome.REPAIRED_ALONE;
     }
 
-    /** Starts the victim; why it does not serve, or null if it does. */
+    /** Starts the victim. Returns the reason why the victim does not serve requests, or null if it does. */
     private @Nullable String tryStart() {
         try {
             cluster.restart(VICTIM);
@@ -245,14 +255,14 @@ final class CorruptionMatrix implements AutoCloseable {
     }
 
     private static boolean helps(Damage damage, String message) {
-        // Of a missing file only its directory is known.
+        // If a file is missing, the node can name only the directory.
         Path file = damage.file();
         boolean names = message.contains(file.getFileName().toString())
                 || message.contains(file.getParent().toString());
         return names && REMEDY.matcher(message.toLowerCase(Locale.ROOT)).find();
     }
 
-    /** What the victim said since its start that speaks of damage or repair. */
+    /** Returns the log lines about corruption or repair that the victim has written since it started. */
     private List<String> messages(Damage damage) {
         List<String> messages = new ArrayList<>();
         synchronized (said) {
@@ -286,7 +296,7 @@ final class CorruptionMatrix implements AutoCloseable {
                         .as("%s, %s: what the member has itself", damage, outcome)
                         .isEmpty());
         if (random.nextInt(4) == 0) {
-            // And what it has beyond that, which only a leader tells.
+            // Checks for extra keys too. Only a leader reports the number of keys.
             for (int shard = 0; shard < SHARDS; shard++) {
                 cluster.node(0).admin().transferLeadership(shard, LocalCluster.nameOf(VICTIM), Duration.ofSeconds(10));
             }
@@ -310,11 +320,11 @@ final class CorruptionMatrix implements AutoCloseable {
             }
             return true;
         } catch (ElastickvException e) {
-            return false; // no leader for a moment
+            return false; // The shard temporarily has no leader.
         }
     }
 
-    /** Refusals whose messages do not help, in words. */
+    /** Returns a description of each refusal to start whose message was not helpful. */
     List<String> complaints() {
         return complaints;
     }
@@ -323,7 +333,7 @@ final class CorruptionMatrix implements AutoCloseable {
         return table;
     }
 
-    /** Copies a directory; false, without a copy, if a checkpoint was going on meanwhile. */
+    /** Copies a directory. Returns false and leaves no copy if a checkpoint was in progress during the copy. */
     private static boolean copyIfStill(Path from, Path to) {
         try {
             List<String> before = listing(from);
@@ -334,7 +344,7 @@ final class CorruptionMatrix implements AutoCloseable {
                 return true;
             }
         } catch (NoSuchFileException e) {
-            // Deleted between the listing and the copy.
+            // A file was deleted between the listing and the copy.
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

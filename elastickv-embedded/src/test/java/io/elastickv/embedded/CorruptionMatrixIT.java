@@ -6,7 +6,7 @@ import io.elastickv.embedded.corruption.Damage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** See {@link CorruptionMatrix}. {@code -Delastickv.corruption.verbose=true} prints every run. */
+/** Runs the {@link CorruptionMatrix}. Set {@code -Delastickv.corruption.verbose=true} to print every run. */
 final class CorruptionMatrixIT {
 
     private static final boolean VERBOSE = Boolean.getBoolean("elastickv.corruption.verbose");

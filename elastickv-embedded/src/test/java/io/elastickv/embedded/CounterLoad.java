@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Threads that increment a few counters through all running members, each thread through one as long as it runs, and
- * know how often that was acknowledged, refused, and of unknown outcome.
+ * Runs threads that increment a few counters through all running members. Each thread uses one member for as long as
+ * that member runs. Counts the increments that were acknowledged, were rejected, or have an unknown outcome.
  */
 final class CounterLoad implements AutoCloseable {
 
@@ -83,7 +83,7 @@ final class CounterLoad implements AutoCloseable {
         }
     }
 
-    /** How many increments were acknowledged so far. */
+    /** Returns the number of increments acknowledged so far. */
     long acknowledged() {
         long sum = 0;
         for (AtomicLong count : acknowledged) {
@@ -100,12 +100,15 @@ final class CounterLoad implements AutoCloseable {
         return sum;
     }
 
-    /** Waits until {@code more} increments are acknowledged from now on; how long that took. */
+    /** Waits until {@code more} additional increments are acknowledged, and returns the time waited. */
     Duration awaitProgress(long more) {
         return Progress.await("acknowledged increments", this::acknowledged, more, () -> !violations.isEmpty());
     }
 
-    /** Ends the load and checks that every counter has what was acknowledged, and no more than can have happened. */
+    /**
+     * Stops the load, and checks that each counter includes all acknowledged increments and no more increments than can
+     * have been applied.
+     */
     void stopAndVerify(String context) {
         close();
         assertThat(violations).as(context).isEmpty();

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Directories that cannot be used as they are: refused at the start, with the path and what to do; usable again
- * afterwards.
+ * Tests that a node refuses to start on an unusable directory, with a message that gives the path and the remedy, and
+ * that the directory is usable again afterwards.
  */
 final class DirectoryIT {
 
@@ -124,7 +124,7 @@ final class DirectoryIT {
         assertServesWhatItHad();
     }
 
-    /** Root may write everything, so this says something for other users only. */
+    /** Root may write to every file, so this test is meaningful only for other users. */
     @Test
     void filesThatMayNotBeWrittenAreRefused() throws IOException {
         write();

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One node at a time writes to a directory, whatever the application does in its process and with the files. */
+/**
+ * Tests that only one node at a time writes to a directory, whatever the application does in its process or with the
+ * files.
+ */
 @Tag("slow")
 final class DirectoryOwnerIT {
 
@@ -46,7 +49,7 @@ final class DirectoryOwnerIT {
                 .dataDirectory(directory);
     }
 
-    /** Another process with the same directory. */
+    /** Starts another process on the same directory. */
     private ProcessMember launch() {
         int port = FreePorts.choose();
         return new ProcessMember(
@@ -90,7 +93,9 @@ final class DirectoryOwnerIT {
         }
     }
 
-    /** The system gives up a process's locks on a file as soon as the process closes it, whoever had opened it. */
+    /**
+     * The operating system releases a process's locks on a file as soon as any code in that process closes the file.
+     */
     @Test
     void ofTwoWritersOneStopsAfterTheFilesWereCopied() throws Exception {
         try (ElastickvNode node = builder.start()) {

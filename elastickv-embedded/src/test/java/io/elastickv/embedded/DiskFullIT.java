@@ -25,8 +25,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Disks that fill up: small file systems in memory, which only root may mount. Skipped, and said so, for others. */
-@SuppressWarnings("deprecation") // calls as programs of the first release do
+/**
+ * Tests full disks, using small in-memory file systems. Only root may mount them, so the tests are skipped with a
+ * message for other users.
+ */
+@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class DiskFullIT {
 
     private static final int FILL_BYTES = 64 << 10;
@@ -80,7 +83,7 @@ final class DiskFullIT {
             for (int i = 0; i < 20; i++) {
                 cluster.store(2).put(Bytes.utf8("k" + written++), FILLER);
             }
-            // Otherwise its replicas would never be replaced.
+            // The node must be reported as down, or its replicas would never be replaced.
             Awaitility.await("the others miss it")
                     .atMost(Duration.ofSeconds(20))
                     .until(() -> cluster.node(2).cluster().nodes().stream()
@@ -158,11 +161,11 @@ final class DiskFullIT {
         }
     }
 
-    /** Writes a file that leaves only so many bytes of a member's disk free. */
+    /** Writes a file that leaves only {@code left} bytes free on a member's disk. */
     private Path fill(int member, long left) throws IOException {
         Path root = directory.resolve(LocalCluster.nameOf(member));
         Path filler = directory.resolve(LocalCluster.nameOf(member)).resolve("filler");
-        // Piece by piece: the node may be writing too, and is to find its space taken, not the test.
+        // Writes in small steps because the node may be writing too. The node, not the test, must run out of space.
         try (OutputStream out = Files.newOutputStream(filler)) {
             long free;
             while ((free = Files.getFileStore(root).getUsableSpace()) > left) {
@@ -172,7 +175,7 @@ final class DiskFullIT {
         return filler;
     }
 
-    /** Enough space for the log, whose files are made in advance, and not enough for a checkpoint. */
+    /** The disk has enough space for the log, whose files are preallocated, but not for a checkpoint. */
     @Test
     void aNodeThatCannotWriteACheckpointGoesOnUntilItCan() throws IOException {
         mount(1, "size=32m");
@@ -190,14 +193,14 @@ final class DiskFullIT {
             }
             Path filler = fill(1, 200_000);
             NodeMetrics before = cluster.node(1).metrics();
-            int most = puts + 30; // three quarters of a segment: the log needs no further file
+            int most = puts + 30; // Three quarters of a segment, so the log needs no new file.
             while (cluster.node(1).metrics().checkpointsFailed() == before.checkpointsFailed() && puts < most) {
                 cluster.store(0).put(key(puts), value(puts));
                 puts++;
             }
             Awaitility.await("a checkpoint that fails")
                     .until(() -> cluster.node(1).metrics().checkpointsFailed() > before.checkpointsFailed());
-            // It serves, as a leader too, which needs its log.
+            // The node still serves requests, even as a leader, which requires a working log.
             cluster.node(0).admin().transferLeadership(0, "n1", Duration.ofSeconds(10));
             for (int i = 0; i < 3; i++, puts++) {
                 cluster.store(1).put(key(puts), value(puts));

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * As {@link ProcessChaosIT}, with five processes whose shards split, merge and move all the time: the leader of the
- * catalog is killed and paused in the middle of these as well.
+ * Works like {@link ProcessChaosIT}, but with five processes whose shards continuously split, merge and move. The
+ * catalog leader is also killed and paused during those operations.
  */
 final class ElasticChaosIT {
 

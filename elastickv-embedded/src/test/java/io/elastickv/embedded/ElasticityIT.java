@@ -33,8 +33,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes join, leave and are lost; shards split and merge: all by the cluster itself, under load. */
-@SuppressWarnings("deprecation") // calls as programs of the first release do
+/**
+ * Tests that the cluster, under load, automatically handles nodes that join, leave or fail, and splits and merges
+ * shards.
+ */
+@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class ElasticityIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -208,7 +211,7 @@ final class ElasticityIT {
         }
     }
 
-    /** Whatever it was away for: once with its directory, once with an empty one. */
+    /** The node returns twice: once with its directory, and once with an empty directory. */
     @Test
     @Tag("extended")
     void aNodeThatWasGivenUpComesBack() {
@@ -231,7 +234,7 @@ final class ElasticityIT {
                 await(
                         "n3 is a member again, empty = " + empty,
                         () -> view.nodes().stream().anyMatch(info -> info.name().equals("n3") && info.member()));
-                if (!empty) { // the second time the shards have just moved, and rest
+                if (!empty) { // The second time, the shards have just moved and are cooling down.
                     await(
                             "n3 has replicas again",
                             () -> replicas(view).getOrDefault("n3", 0) >= 2 && fullyReplicated(view, 3));
@@ -257,7 +260,7 @@ final class ElasticityIT {
                 .hasMessageContaining("empty directory");
     }
 
-    /** A drain that cannot end need not go on for ever; one that has ended may be asked for again. */
+    /** A drain that cannot finish can be cancelled, and a finished drain can be requested again. */
     @Test
     void aDrainCanBeCalledOffAndRepeated() {
         try (LocalCluster cluster = elastic(4, 4).startAndAwaitReady()) {
@@ -323,7 +326,7 @@ final class ElasticityIT {
         }
     }
 
-    /** What was merged away is nothing that a node could still have. */
+    /** A shard that was merged into another shard must not count as a replica that the leaving node still holds. */
     @Test
     void aNodeLeavesAfterAMerge() {
         try (LocalCluster cluster = elastic(4, 4).startAndAwaitReady()) {

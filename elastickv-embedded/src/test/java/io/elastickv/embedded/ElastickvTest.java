@@ -12,7 +12,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the builder refuses: always with the field and the value, always before anything is started. */
+/**
+ * Tests that the builder rejects invalid settings before it starts anything, with a message that names the setting and
+ * its value.
+ */
 class ElastickvTest {
 
     @TempDir
@@ -71,7 +74,9 @@ class ElastickvTest {
         assertRefused(node().address("h", 7801).seeds("h:7801", "h:7802", "h:7801"), "an address is listed twice");
     }
 
-    /** All of it is right but the last to be looked at, so nothing is started. */
+    /**
+     * Asserts that the settings are valid. Makes the setting that is validated last invalid, so that no node starts.
+     */
     private void assertAccepted(Elastickv builder) {
         assertRefused(builder.electionTimeout(Duration.ofMillis(1)), "electionTimeout = PT0.001S");
     }
@@ -129,7 +134,7 @@ class ElastickvTest {
 
     @Test
     void theEndsOfTheRangesAreInside() {
-        // All are right but the last to be looked at.
+        // All settings are valid except the setting that is validated last.
         assertRefused(
                 node().name("a" + "b".repeat(63))
                         .address("h", 65_535)

@@ -6,12 +6,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** What futures failed with. */
+/** Extracts the exceptions of failed futures. */
 final class Failures {
 
     private Failures() {}
 
-    /** Waits for the future's end: what it failed with, or null if it did not. An endless future is an error. */
+    /**
+     * Waits for the future and returns its exception, or null if it succeeded. Fails if the future does not complete in
+     * time.
+     */
     static @Nullable Throwable of(Future<?> future) {
         try {
             future.get(20, TimeUnit.SECONDS);

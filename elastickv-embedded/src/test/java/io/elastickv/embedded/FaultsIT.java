@@ -31,8 +31,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What callers are promised while nodes crash and networks fail. One cluster for all tests: each leaves it whole. */
-@SuppressWarnings("deprecation") // calls as programs of the first release do
+/**
+ * Tests the guarantees to callers while nodes crash and the network fails. All tests share one cluster, so each test
+ * must leave the cluster healthy.
+ */
+@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class FaultsIT {
 
     private static final int SHARDS = 4;
@@ -105,7 +108,8 @@ final class FaultsIT {
                 switch (round % 3) {
                     case 0 -> cluster.isolate(leader);
                     case 1 -> transferQuietly(cluster.shardOf(CounterLoad.key(round % 5)), otherThan(leader));
-                    // Hears the others and is not heard: they elect another, whose term it learns.
+                    // The leader can receive but not send. The other nodes elect a new leader, and the old leader
+                    // learns the new term.
                     default -> {
                         cluster.cutOneWay(leader, otherThan(leader));
                         cluster.cutOneWay(leader, otherThan(otherThan(leader)));
@@ -134,7 +138,7 @@ final class FaultsIT {
         KeyValueStore cutOff = cluster.store(leader).withTimeout(Duration.ofMillis(1_500));
         cluster.isolate(leader);
         long start = System.nanoTime();
-        // At once, while it still believes that it leads.
+        // Sends the requests immediately, while the isolated node still considers itself the leader.
         CompletableFuture<Optional<VersionedValue>> read = cutOff.async().get(KEY);
         CompletableFuture<Long> write = cutOff.async().put(KEY, b("lost"));
         CompletableFuture<Long> increment = cutOff.async().increment(b("{key}n"), 1);
@@ -239,7 +243,7 @@ final class FaultsIT {
             KeyValueStore store = cluster.store(reader).withTimeout(Duration.ofSeconds(1));
             while (!stop.get()) {
                 long before = System.nanoTime() - boundMillis * 1_000_000;
-                int newestOld; // -1 at first: nothing is older than the bound
+                int newestOld; // Initially -1, because no write is older than the staleness bound.
                 synchronized (times) {
                     newestOld = times.size() - 1;
                     while (newestOld >= 0 && times.get(newestOld) - before > 0) {
@@ -256,7 +260,7 @@ final class FaultsIT {
                                 + " ms before");
                     }
                 } catch (UnavailableException e) {
-                    // Refusing is allowed.
+                    // The node is allowed to reject the read.
                 }
             }
         });

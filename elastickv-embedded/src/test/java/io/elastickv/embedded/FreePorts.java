@@ -11,11 +11,12 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Ports of the loopback interface that nobody listens on. Taken below the range from which systems give ports to
- * outgoing connections, so that none of these takes one between its choice and its use; each test process of one build
- * has a range of its own (system property {@code test.fork}, the number of the process); at random, so that builds
- * beside one another rarely choose the same; each once in this process. A collision is still possible, so users try
- * again with others.
+ * Chooses unused ports on the loopback interface.
+ *
+ * <p>The ports are below the ephemeral range, so an outgoing connection cannot take a port between its selection and
+ * its use. Each test process of a build has its own range, selected by the process number in the system property
+ * {@code test.fork}. Ports are chosen at random, so concurrent builds rarely collide, and a process never returns a
+ * port twice. A collision is still possible, so callers should retry with other ports.
  */
 public final class FreePorts {
 

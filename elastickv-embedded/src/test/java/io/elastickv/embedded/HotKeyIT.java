@@ -26,8 +26,11 @@ import java.util.function.BooleanSupplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** One key takes nine of ten reads of a client that has no replica: no split, but its replicas share the reads. */
-@SuppressWarnings("deprecation") // calls as programs of the first release do
+/**
+ * Tests a single key that receives 90 % of the reads of a client without replicas. The shard must not split. Instead,
+ * its replicas must share the reads.
+ */
+@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class HotKeyIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(40);
@@ -35,7 +38,7 @@ final class HotKeyIT {
     private static final String KEY = "hot0";
     private static final int OTHERS = 500;
     private static final int AT_A_TIME = 64;
-    /** After so many reads the rates are no longer those from before. */
+    /** The number of reads after which the measured rates reflect the current load. */
     private static final int ENOUGH = 10_000;
 
     private static void await(String what, BooleanSupplier condition) {
@@ -45,14 +48,14 @@ final class HotKeyIT {
                 .until(condition::getAsBoolean);
     }
 
-    /** Whether each of the three nodes serves a good part of the reads. */
+    /** Returns whether each of the three nodes serves more than a fifth of the reads. */
     private static boolean shareTheReads(ClusterView view) {
         List<NodeLoadInfo> nodes = view.loads(TIMEOUT).nodes();
         double all = nodes.stream().mapToDouble(NodeLoadInfo::readsPerSecond).sum();
         return all > 1_000 && nodes.size() == 3 && nodes.stream().allMatch(node -> node.readsPerSecond() > all / 5);
     }
 
-    /** Whether one node serves nearly all of the reads. */
+    /** Returns whether one node serves more than 80 % of the reads. */
     private static boolean isAlone(ClusterView view) {
         List<NodeLoadInfo> nodes = view.loads(TIMEOUT).nodes();
         double all = nodes.stream().mapToDouble(NodeLoadInfo::readsPerSecond).sum();
@@ -129,7 +132,7 @@ final class HotKeyIT {
         }
     }
 
-    /** Reads, nine of ten of the one key. */
+    /** A read load that sends 90 % of its reads to the hot key. */
     private static final class Reads {
 
         private final ElastickvNode client;
@@ -164,7 +167,7 @@ final class HotKeyIT {
             }
         }
 
-        /** Ends; what has failed. */
+        /** Stops the load and returns its failures. */
         List<Throwable> stop() {
             stop = true;
             try {

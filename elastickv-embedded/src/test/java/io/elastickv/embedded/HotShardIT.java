@@ -17,7 +17,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /**
- * All load is in one shard of three real nodes, which share the processors: for one of them there are no others to win.
+ * Tests a cluster of three real nodes in which one shard receives all the load. The nodes share the same processors, so
+ * moving load to another node gains no processing power.
  */
 final class HotShardIT {
 
@@ -36,7 +37,7 @@ final class HotShardIT {
                         || not.reason().contains("no other node has capacity left"));
     }
 
-    /** Puts one after the other until {@code until} says something of the cluster. */
+    /** Puts values sequentially until the cluster satisfies {@code until}. */
     private static void underLoad(LocalCluster cluster, Predicate<ClusterView> until) {
         ElastickvNode node = cluster.node(0);
         ShardInfo hot = node.cluster().shards().get(0);

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.reactivestreams.tck.TestEnvironment;
 import org.reactivestreams.tck.flow.FlowPublisherVerification;
 
-/** Published suites for the interfaces of the JDK that maps and watches implement. */
+/** Runs published conformance suites for the JDK interfaces that maps and watches implement. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class JdkContractsIT {
     private final AtomicInteger names = new AtomicInteger();
@@ -77,7 +77,7 @@ final class JdkContractsIT {
         assertThat(result.runCount()).isGreaterThan(900);
     }
 
-    /** Those rules of the Reactive Streams TCK that do not need a stream with an end. */
+    /** Runs the rules of the Reactive Streams TCK that do not need a finite stream. */
     @TestFactory
     Stream<DynamicTest> aWatchKeepsTheRulesOfPublishers() {
         return Stream.of(
@@ -104,7 +104,10 @@ final class JdkContractsIT {
     }
 
     private final class Watches extends FlowPublisherVerification<Change<String, String>> {
-        /** Waits 10 s for what has to come, 50 ms for what must not, and 300 ms before it collects garbage. */
+        /**
+         * Waits 10 s for expected signals, 50 ms for signals that must not occur, and 300 ms before a garbage
+         * collection.
+         */
         Watches() {
             super(new TestEnvironment(10_000, 50, 50), 300);
         }

@@ -14,15 +14,16 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * Three processes under write load, all killed with SIGKILL at once, again and again: every acknowledged write must be
- * there, no increment may count twice. Prints how long it took to serve again.
+ * Repeatedly kills three processes at the same time with SIGKILL while they are under write load. Every acknowledged
+ * write must survive, and no increment may be applied twice. Prints how long the cluster took to serve requests again.
  *
- * @param entries how many entries are there before
- * @param rounds how often all are killed
- * @param storage where the members keep values
- * @param heap how large the heap of a member may become
- * @param loadNanos how long the load runs, at least, between two kills
- * @param checkpointBytes how much log makes a checkpoint due, so that kills hit checkpoints too; 0 for the default
+ * @param entries the number of entries written before the first kill
+ * @param rounds how many times the processes are killed
+ * @param storage the members' storage engine
+ * @param heap the maximum heap size of a member
+ * @param loadNanos the minimum time for which the load runs between two kills
+ * @param checkpointBytes the log size that triggers a checkpoint, so that kills also interrupt checkpoints; 0 for the
+ *     default
  */
 record KillAllRounds(
         int entries, int rounds, StorageEngine storage, String heap, long loadNanos, long checkpointBytes) {
@@ -30,7 +31,7 @@ record KillAllRounds(
     private static final int CHECKED_PER_ROUND = 5_000;
     private static final int PUTS_AT_A_TIME = 64;
 
-    /** Runs it; returns how many puts were acknowledged. */
+    /** Runs the test and returns the number of acknowledged puts. */
     int run(Path directory) {
         long seed = System.nanoTime();
         Random random = new Random(seed);

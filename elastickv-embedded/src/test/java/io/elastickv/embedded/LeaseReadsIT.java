@@ -9,7 +9,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** {@link Elastickv#leaseReads()} on real nodes. */
+/** Tests {@link Elastickv#leaseReads()} on real nodes. */
 class LeaseReadsIT {
 
     private static final Bytes KEY = Bytes.utf8("key");
@@ -35,7 +35,7 @@ class LeaseReadsIT {
                 oneShard().customize((node, builder) -> builder.leaseReads()).startAndAwaitReady()) {
             cluster.store(0).put(KEY, Bytes.utf8("value"));
             boolean alone = false;
-            // Where this test itself stands still for too long there is no lease left to see.
+            // Retries, because the leader lease expires before the test can observe it if the test thread stalls.
             for (int attempt = 0; attempt < 10 && !alone; attempt++) {
                 cluster.heal();
                 int leader = cluster.awaitLeaderOf(KEY);

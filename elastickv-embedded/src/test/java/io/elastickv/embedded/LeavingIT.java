@@ -23,23 +23,24 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that are closed while others call the shards that they lead. */
+/** Tests closing a node while other nodes send requests to the shards that it leads. */
 @Tag("slow")
-@SuppressWarnings("deprecation") // calls as programs of the first release do
+@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 class LeavingIT {
 
     private static final int CALLERS = 8;
     private static final int PUTS = 2_000;
 
-    /** So long that a caller who has to wait for it is told from one whose leader hands over. */
+    /**
+     * Long enough to distinguish a request that waited for an election from a request that waited for a leadership
+     * transfer.
+     */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
 
-    /**
-     * A node that is closed tries for so long to hand over what it leads; where it cannot, callers wait longer still.
-     */
+    /** How long a closing node tries to transfer its leaderships. If a transfer fails, callers wait even longer. */
     private static final Duration HAND_OVER = Duration.ofSeconds(2);
 
-    /** Writes until it is over, and knows how long the longest write took. */
+    /** Writes until it is closed, and records the duration of the slowest write. */
     private static final class Callers implements AutoCloseable {
 
         private final AtomicBoolean over = new AtomicBoolean();
@@ -62,7 +63,7 @@ class LeavingIT {
             }
         }
 
-        /** Returns once there were some more writes. */
+        /** Waits until several more writes have completed. */
         void awaitSome() {
             int before = puts.get();
             await().atMost(Duration.ofSeconds(30))
@@ -79,7 +80,7 @@ class LeavingIT {
         }
     }
 
-    /** Who has led each shard since, in the order in which it is heard. */
+    /** Starts recording the leaders of each shard, in the order in which they are reported. */
     private static Map<Integer, List<String>> leaders(LocalCluster cluster) {
         Map<Integer, List<String>> leaders = new ConcurrentHashMap<>();
         for (ShardInfo shard : cluster.node(0).cluster().shards()) {

@@ -17,7 +17,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random operations through random nodes, followers' reads among them, while faults go on: always linearizable. */
+/**
+ * Tests that random operations through random nodes, including follower reads, are linearizable while faults are
+ * injected.
+ */
 final class LinearizabilityIT {
 
     private static final int SHARDS = 3;
@@ -44,7 +47,7 @@ final class LinearizabilityIT {
             List<Operation> history;
             try (load) {
                 nemesis.run(Duration.ofSeconds(6), LinearizabilityIT::hold);
-                // A cluster that answers nothing is linearizable too.
+                // Requires progress, because a cluster that answers no request would also be linearizable.
                 load.awaitProgress(500);
                 history = load.stop();
             }
@@ -69,7 +72,7 @@ final class LinearizabilityIT {
         }
     }
 
-    /** Time for the load to meet the fault; nothing is expected to have happened after it. */
+    /** Gives the load time to run into the fault. The test does not rely on any event having happened afterwards. */
     private static void hold(long millis) {
         LockSupport.parkNanos(millis * 1_000_000);
     }

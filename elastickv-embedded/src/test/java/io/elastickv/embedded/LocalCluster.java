@@ -32,22 +32,23 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster for tests: several nodes in this JVM, on free ports of the loopback interface, with real files, whose
- * network can be cut, whose nodes can be crashed and restarted, and whose clocks can be set. Members are numbered from
- * 0 and named {@code n0}, {@code n1} and so on.
+ * A test cluster of several nodes in this JVM, with real files and free ports on the loopback interface. A test can
+ * partition the network, crash and restart nodes, and set the nodes' clocks. Members are numbered from 0 and named
+ * {@code n0}, {@code n1} and so on.
  *
- * <p>What one JVM cannot show: a process that pauses (threads of one node cannot be stopped without the others'), and
- * the loss of what the operating system had not yet written. Those need processes of their own.
+ * <p>A single JVM cannot simulate a process pause, because the threads of one node cannot be stopped separately. It
+ * also cannot simulate the loss of data that the operating system has not yet written. Tests of those faults need
+ * separate processes.
  *
- * <p>{@link #close()} fails if a thread of a node is left over. Thread-safe, but for start and restart of the same
- * node.
+ * <p>{@link #close()} fails if a node leaks a thread. This class is thread-safe, except for concurrent starts and
+ * restarts of the same node.
  */
 public final class LocalCluster implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     static {
-        // Most of what tests wait for takes less than the 100 ms after which Awaitility would look first.
+        // Most conditions become true sooner than the 100 ms that Awaitility waits by default before its first check.
         Awaitility.setDefaultPollInterval(Duration.ofMillis(10));
     }
 
@@ -72,7 +73,7 @@ public final class LocalCluster implements AutoCloseable {
         Arrays.fill(crashes, CompletableFuture.completedFuture(null));
     }
 
-    /** How the cluster shall be. */
+    /** Configures a test cluster. */
     public static final class Builder {
 
         private int nodes = 3;
@@ -88,61 +89,67 @@ public final class LocalCluster implements AutoCloseable {
 
         private Builder() {}
 
-        /** How many members. Default: 3. */
+        /** Sets the number of members. The default is 3. */
         public Builder nodes(int count) {
             this.nodes = count;
             return this;
         }
 
-        /** Whether replicas and leaders are placed by the cluster itself. Default: no, the test does it. */
+        /** Lets the cluster place replicas and leaders automatically. By default, the test controls placement. */
         public Builder drivesPlacement() {
             this.drivesPlacement = true;
             return this;
         }
 
-        /** How many shards. Default: 4. */
+        /** Sets the number of shards. The default is 4. */
         public Builder shards(int count) {
             this.shards = count;
             return this;
         }
 
-        /** Where values are kept. Default: the heap. */
+        /** Sets the storage engine. The default is heap storage. */
         public Builder storage(StorageEngine engine) {
             this.storage = engine;
             return this;
         }
 
-        /** What acknowledgements wait for. Default: fsync. */
+        /** Sets the durability of acknowledged writes. The default is fsync. */
         public Builder durability(Durability choice) {
             this.durability = choice;
             return this;
         }
 
-        /** The default deadline of operations. Default: 5 s. */
+        /** Sets the default timeout of operations. The default is 5 s. */
         public Builder requestTimeout(Duration timeout) {
             this.requestTimeout = timeout;
             return this;
         }
 
-        /** See {@link Elastickv#electionTimeout}. Default here: 500 ms. */
+        /** Sets the {@link Elastickv#electionTimeout election timeout}. The default in tests is 500 ms. */
         public Builder electionTimeout(Duration timeout) {
             this.electionTimeout = timeout;
             return this;
         }
 
-        /** Where the nodes' directories are, kept after the end. Default: a temporary directory, deleted at the end. */
+        /**
+         * Sets the parent of the nodes' directories, which is kept when the cluster closes. By default, the cluster
+         * uses a temporary directory and deletes it when closing.
+         */
         public Builder directory(Path path) {
             this.directory = path;
             return this;
         }
 
-        /** Changes the builder of each member, given by number, before each of its starts. */
+        /**
+         * Sets a function that adjusts a member's builder before every start. The function receives the member's
+         * number.
+         */
         public Builder customize(BiConsumer<Integer, Elastickv> change) {
             this.customization = change;
             return this;
         }
 
-        /** Starts all members, without waiting for anything. */
+        /** Starts all members without waiting until they are ready. */
         public LocalCluster start() {
             for (int attempt = 1; ; attempt++) {
                 LocalCluster cluster = new LocalCluster(this);
@@ -173,7 +180,7 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** A cluster of three nodes unless said otherwise. */
+    /** Returns a builder for a cluster, which has three nodes by default. */
     public static Builder builder() {
         return new Builder();
     }
@@ -187,7 +194,8 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     private void startAll() {
-        // At once, as processes of their own would be: each waits a moment for the others' answers.
+        // Starts the nodes concurrently, like separate processes, because each node waits briefly for replies from the
+        // other nodes.
         List<CompletableFuture<Void>> starts = IntStream.range(0, nodes.length)
                 .mapToObj(i -> {
                     Elastickv builder = builderOf(i);
@@ -209,7 +217,7 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** A builder for member {@code i} as this cluster starts it, to be changed and started by the test itself. */
+    /** Returns the builder that this cluster would use for member {@code i}, so that a test can adjust and start it. */
     public Elastickv builderOf(int i) {
         Elastickv builder = base(nameOf(i))
                 .address("127.0.0.1", ports.get(i))
@@ -234,37 +242,37 @@ public final class LocalCluster implements AutoCloseable {
                 .faults(network, () -> System.currentTimeMillis() + offset.get());
     }
 
-    /** The addresses of all members. */
+    /** Returns the addresses of all members. */
     public List<String> seeds() {
         return ports.stream().map(port -> "127.0.0.1:" + port).toList();
     }
 
-    /** The number of members, running or not. */
+    /** Returns the number of members, including stopped members. */
     public int size() {
         return nodes.length;
     }
 
-    /** The name of member {@code i}. */
+    /** Returns the name of member {@code i}. */
     public static String nameOf(int i) {
         return "n" + i;
     }
 
-    /** The number of the member of this name. */
+    /** Returns the number of the member with this name. */
     public static int numberOf(String name) {
         return Integer.parseInt(name.substring(1));
     }
 
-    /** The data directory of member {@code i}. */
+    /** Returns the data directory of member {@code i}. */
     public Path directoryOf(int i) {
         return directory.resolve(nameOf(i));
     }
 
-    /** The cluster port of member {@code i}. */
+    /** Returns the cluster port of member {@code i}. */
     public int portOf(int i) {
         return ports.get(i);
     }
 
-    /** Member {@code i}, which must be running. */
+    /** Returns member {@code i}, which must be running. */
     public ElastickvNode node(int i) {
         ElastickvNode node = nodes[i];
         if (node == null) {
@@ -273,22 +281,22 @@ public final class LocalCluster implements AutoCloseable {
         return node;
     }
 
-    /** The store through member {@code i}. */
+    /** Returns the store of member {@code i}. */
     public KeyValueStore store(int i) {
         return node(i).store();
     }
 
-    /** Whether member {@code i} is running, as far as the test has seen to it. */
+    /** Returns whether the test has started member {@code i} and has not stopped or crashed it since. */
     public boolean isRunning(int i) {
         return nodes[i] != null;
     }
 
-    /** The members that run. */
+    /** Returns the running members. */
     public List<ElastickvNode> running() {
         return Arrays.stream(nodes).filter(node -> node != null).toList();
     }
 
-    /** Starts a node without storage beside the members; closed with the cluster. */
+    /** Starts an additional node without storage. The node is closed together with the cluster. */
     public ElastickvNode startClient(String name) {
         ElastickvNode client = base(name).storageless().seeds(seeds()).start();
         synchronized (clients) {
@@ -312,7 +320,7 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** The leader of a shard, by the highest term that a running member knows of. */
+    /** Returns the leader of a shard in the highest term that any running member knows. */
     public Optional<String> leaderOf(int shard) {
         ShardInfo newest = null;
         for (ElastickvNode node : running()) {
@@ -327,17 +335,17 @@ public final class LocalCluster implements AutoCloseable {
         return newest == null ? Optional.empty() : newest.leader();
     }
 
-    /** The shard of a key. */
+    /** Returns the ID of the shard that owns a key. */
     public int shardOf(Bytes key) {
         return running().get(0).cluster().shardOfSlot(KeySlot.of(key)).id();
     }
 
-    /** Waits until a running member leads the key's shard; its number. */
+    /** Waits until a running member leads the key's shard, and returns that member's number. */
     public int awaitLeaderOf(Bytes key) {
         return awaitLeaderOf(shardOf(key));
     }
 
-    /** Waits until a running member leads the shard; its number. */
+    /** Waits until a running member leads the shard, and returns that member's number. */
     public int awaitLeaderOf(int shard) {
         return Awaitility.await("a leader of shard " + shard)
                 .atMost(PATIENCE)
@@ -350,7 +358,7 @@ public final class LocalCluster implements AutoCloseable {
                         number -> number >= 0);
     }
 
-    /** Waits until one of {@code members} leads the shard, in the eyes of all of {@code members}; its number. */
+    /** Waits until all {@code members} see one of them as the shard's leader, and returns the leader's number. */
     public int awaitLeaderAmong(int shard, Set<Integer> members) {
         return Awaitility.await("a leader of shard " + shard + " among " + members)
                 .atMost(PATIENCE)
@@ -373,7 +381,8 @@ public final class LocalCluster implements AutoCloseable {
     // ---- the network
 
     /**
-     * Only members of one group hear each other; those in no group form one of their own. Replaces earlier partitions.
+     * Partitions the network so that only members of the same group can communicate. The members that are in no group
+     * form one more group. Replaces any earlier partition.
      */
     @SafeVarargs
     public final void partition(Set<Integer>... groups) {
@@ -395,7 +404,9 @@ public final class LocalCluster implements AutoCloseable {
         partition(Set.of(i));
     }
 
-    /** Nothing gets from one member to the other any more, while the way back stays open. Adds to earlier cuts. */
+    /**
+     * Drops all messages from one member to another, but not in the opposite direction. Earlier cuts stay in effect.
+     */
     public void cutOneWay(int from, int to) {
         network.cutOneWay(nameOf(from), nameOf(to));
     }
@@ -412,19 +423,19 @@ public final class LocalCluster implements AutoCloseable {
         clockOffsets.computeIfAbsent(nameOf(i), any -> new AtomicLong()).set(offset.toMillis());
     }
 
-    /** Lets the wall clocks of all members jump ahead. */
+    /** Moves the wall clocks of all members forward. */
     public void advanceClocks(Duration by) {
         for (int i = 0; i < nodes.length; i++) {
             clockOffsets.computeIfAbsent(nameOf(i), any -> new AtomicLong()).addAndGet(by.toMillis());
         }
     }
 
-    // ---- life and death
+    // ---- crashes and restarts
 
     /**
-     * Crashes member {@code i}, as hard as one JVM allows: from one moment to the next nobody hears of it any more, so
-     * it can neither acknowledge nor hand anything over; then it is taken down, in the background. It is not SIGKILL:
-     * the other nodes see silence and not the end of connections, and what it had written without syncing survives.
+     * Crashes member {@code i} as abruptly as a single JVM allows. The member's messages are dropped immediately, so it
+     * can neither acknowledge a request nor transfer a leadership. The member is then closed in the background. Unlike
+     * after SIGKILL, the other nodes see silence instead of closed connections, and unsynced writes survive.
      */
     public void crash(int i) {
         ElastickvNode node = node(i);
@@ -432,7 +443,7 @@ public final class LocalCluster implements AutoCloseable {
         network.kill(nameOf(i));
         for (int other = 0; other < nodes.length; other++) {
             if (other != i) {
-                // Or its end would wait for answers. Nobody sees the difference.
+                // Otherwise, close() would wait for replies. The other nodes cannot observe this change.
                 ((EmbeddedNode) node).peerReachable(nameOf(other), false);
             }
         }
@@ -455,14 +466,14 @@ public final class LocalCluster implements AutoCloseable {
         waiter.start();
     }
 
-    /** Stops member {@code i} in good order. */
+    /** Stops member {@code i} gracefully. */
     public void stop(int i) {
         ElastickvNode node = node(i);
         nodes[i] = null;
         node.close();
     }
 
-    /** Starts member {@code i} on the data that it left. */
+    /** Restarts member {@code i} on its existing data. */
     public ElastickvNode restart(int i) {
         if (nodes[i] != null) {
             throw new IllegalStateException(nameOf(i) + " is running");
@@ -474,12 +485,15 @@ public final class LocalCluster implements AutoCloseable {
         return node;
     }
 
-    /** Takes away all data of member {@code i}, which must not be running, as the loss of its disk would. */
+    /** Simulates a lost disk by deleting all data of member {@code i}, which must not be running. */
     public void wipe(int i) {
         moveData(i, null);
     }
 
-    /** Puts the data of member {@code i}, which must not be running, elsewhere; deletes it if that is null. */
+    /**
+     * Moves the data of member {@code i} to {@code target}, or deletes the data if {@code target} is null. The member
+     * must not be running.
+     */
     public void moveData(int i, @Nullable Path target) {
         if (nodes[i] != null) {
             throw new IllegalStateException(nameOf(i) + " is running");
@@ -496,7 +510,7 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Waits until a member that was crashed is gone. */
+    /** Waits until a crashed member has finished shutting down. */
     public void awaitCrash(int i) {
         try {
             crashes[i].get(30, TimeUnit.SECONDS);
@@ -506,9 +520,9 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     /**
-     * Ends everything.
+     * Closes all nodes.
      *
-     * @throws AssertionError if a thread of a node is left over
+     * @throws AssertionError if a node has leaked a thread
      */
     @Override
     public void close() {
@@ -517,7 +531,7 @@ public final class LocalCluster implements AutoCloseable {
         synchronized (clients) {
             open = new ArrayList<>(clients);
         }
-        // At once: members that leave one by one would hand leaderships around.
+        // Closes the nodes concurrently, because members that leave one by one would keep transferring leaderships.
         open.addAll(running());
         Arrays.fill(nodes, null);
         List<CompletableFuture<Void>> ends = open.stream()

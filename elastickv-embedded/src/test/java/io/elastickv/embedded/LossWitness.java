@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.LongStream;
 
-/** What an application has seen of a write that is about to be lost: its version, and the cursor behind it. */
+/**
+ * An application's view of a write that is about to be lost: the write's version, and the watch cursor after the write.
+ */
 record LossWitness(long version, WatchCursor cursor) {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final String KEY = "k";

@@ -20,8 +20,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Two of three nodes lose their data, and an operator lets the cluster go on from the last one. */
-@SuppressWarnings("deprecation") // calls as programs of the first release do
+/** Tests that an operator can recover the cluster from the last node after two of three nodes have lost their data. */
+@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 class LostMajorityIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -134,7 +134,7 @@ class LostMajorityIT {
                         == members.length);
     }
 
-    /** Shard 0 is on n0 to n2, shard 1 on n1 to n3, shard 2 on n2 to n4, the catalog on all. */
+    /** Shard 0 is on n0 to n2, shard 1 on n1 to n3, and shard 2 on n2 to n4. The catalog is on all nodes. */
     @Test
     void eachShardGoesOnFromWhatIsLeftOfIt() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(5).shards(3).startAndAwaitReady()) {
@@ -144,7 +144,7 @@ class LostMajorityIT {
             }
             ClusterView view = cluster.node(1).cluster();
             List<LostMajority> lost = await().atMost(PATIENCE)
-                    .ignoreException(InvalidRequestException.class) // until it is noticed that they are gone
+                    .ignoreException(InvalidRequestException.class) // Rejected until the nodes are detected as down.
                     .until(() -> view.goOnWithout(Set.of("n2", "n3", "n4"), PATIENCE), found -> true);
             assertThat(lost).extracting(LostMajority::shard).containsExactly("shard 1", "shard 2", "the catalog");
             assertThat(lost.get(0).survivor()).contains("n1");
@@ -156,7 +156,7 @@ class LostMajorityIT {
                 cluster.store(0).withTimeout(PATIENCE).put(key, key);
                 assertThat(cluster.store(1).get(key)).isPresent();
             }
-            assertThat(view.loads(PATIENCE).nodes()).isNotNull(); // the leader of the catalog answers
+            assertThat(view.loads(PATIENCE).nodes()).isNotNull(); // The catalog leader responds.
         }
     }
 
@@ -190,7 +190,7 @@ class LostMajorityIT {
             LossWitness.prepare(cluster);
             cluster.isolate(0);
             LossWitness witness = LossWitness.write(cluster.node(1));
-            put(cluster, 1, "later"); // acknowledged by the two that will be lost
+            put(cluster, 1, "later"); // Acknowledged by the two nodes that will be lost.
             cluster.crash(1);
             cluster.crash(2);
             cluster.heal();
@@ -218,7 +218,7 @@ class LostMajorityIT {
             witness.assertIsToldBy(cluster.node(0));
             assertThat(found(cluster, 0, "after")).isEqualTo(20);
 
-            // At once: together they are a majority of what they remember.
+            // Restarts both nodes concurrently, because together they are a majority of their old configuration.
             List.of(1, 2).parallelStream().forEach(cluster::restart);
             for (int i : List.of(1, 2)) {
                 ElastickvNode old = cluster.node(i);

@@ -2,10 +2,10 @@ package io.elastickv.embedded;
 
 import java.util.List;
 
-/** Where the members of a {@link ProcessCluster} run. */
+/** The machines on which the members of a {@link ProcessCluster} run. */
 interface Machines {
 
-    /** All on this machine, over its loopback interface, which nothing cuts. */
+    /** Runs all members on this machine's loopback interface, which cannot be partitioned. */
     Machines LOOPBACK = new Machines() {
         @Override
         public String addressOf(int member) {
@@ -23,12 +23,12 @@ interface Machines {
         }
     };
 
-    /** The address that member {@code member} is reached under. */
+    /** Returns the address of the given member. */
     String addressOf(int member);
 
-    /** The address that this process is reached under. */
+    /** Returns the address at which the members reach this process. */
     String addressOfClient();
 
-    /** What the command line of member {@code member} begins with. */
+    /** Returns the prefix of the given member's command line. */
     List<String> prefixOf(int member);
 }

@@ -107,8 +107,8 @@ final class MapsIT extends ServicesFixture {
             DistributedMap<String, Long> map = numbers(through, "flooded").withMaxSize(1_000);
             long batch = batches.incrementAndGet();
             map.putAll(LongStream.range(0, 250).boxed().collect(Collectors.toMap(i -> batch + "/" + i, i -> i)));
-            // The bound, and for each of four nodes its slack and the writes under way; and a count is of no one
-            // moment.
+            // Allows for the size limit, plus the slack and the in-flight writes of each of the four nodes. The last
+            // term is needed because size() does not read a consistent snapshot.
             assertThat(map.size()).isLessThan(1_000 + 4 * (1_000 + 250) + 2_000);
         });
         await().atMost(PATIENCE).until(() -> numbers(node, "flooded").size() <= 1_000);

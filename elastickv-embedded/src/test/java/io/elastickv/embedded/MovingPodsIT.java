@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The life of the StatefulSet of docs/kubernetes.md: pods in network namespaces, with a new IP address at every start,
- * a DNS server and a shared secret.
+ * Tests the life cycle of the StatefulSet in docs/kubernetes.md. The pods run in network namespaces, get a new IP
+ * address at every start, and use a DNS server and a shared secret.
  */
 @Tag("netns")
 @Timeout(300)
@@ -73,7 +73,7 @@ final class MovingPodsIT {
         if (discovers) {
             settings.putAll(Map.of("dns", "app-headless:7801", "founder", "app-0"));
         }
-        // The mount is the pod's alone: "ip netns exec" gives it a mount namespace.
+        // Only this pod sees the mount, because "ip netns exec" creates a mount namespace.
         List<String> prefix = new ArrayList<>(network.prefixOf(pod));
         prefix.addAll(List.of(
                 "sh",
@@ -129,7 +129,7 @@ final class MovingPodsIT {
 
         IntStream.range(0, SIZE).forEach(this::kill);
         IntStream.range(0, SIZE).forEach(pod -> start(pod, true));
-        // The name service is late: each JVM has the former addresses in its cache by then.
+        // Publishes the new addresses late, when every JVM has already cached the old addresses.
         await().atMost(PATIENCE)
                 .until(() -> pods.values().stream().allMatch(pod -> pod.output().contains(ProcessMember.STARTED)));
         dns.publish(addresses());

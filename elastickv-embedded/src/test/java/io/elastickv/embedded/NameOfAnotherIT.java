@@ -16,12 +16,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Somebody starts a node under a name that is taken, by mistake: the one that has it serves on, and all others with it.
+ * Tests starting a node with a name that is already in use. The node that owns the name, and all other nodes, must
+ * continue to serve requests.
  */
-@SuppressWarnings("deprecation") // calls as programs of the first release do
+@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class NameOfAnotherIT {
 
-    /** Five times what it takes to notice that a node is silent. */
+    /** Five times as long as it takes to detect a silent node. */
     private static final Duration WATCHED = Duration.ofSeconds(5);
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -70,7 +71,7 @@ final class NameOfAnotherIT {
         }
     }
 
-    /** As with an application that is started several times and has its client's name in the configuration. */
+    /** This happens when several instances of an application share a configuration that contains the client's name. */
     @Test
     @Tag("slow")
     void twoClientsOfOneNameAreBothServed() {

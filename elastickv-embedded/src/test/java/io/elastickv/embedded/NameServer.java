@@ -12,7 +12,7 @@ import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** A DNS server with one name, as a headless service has it. */
+/** A DNS server that resolves a single name, like the name of a Kubernetes headless service. */
 public final class NameServer implements AutoCloseable {
     private static final int HEADER_BYTES = 12;
     private static final short TYPE_A = 1;
@@ -54,7 +54,7 @@ public final class NameServer implements AutoCloseable {
         }
     }
 
-    /** Turns a question into its answer, by RFC 1035; returns the length. */
+    /** Converts a query into its response in place, following RFC 1035, and returns the response's length. */
     private int answer(ByteBuffer message) throws IOException {
         StringBuilder asked = new StringBuilder();
         for (int length = message.position(HEADER_BYTES).get(); length > 0; length = message.get()) {

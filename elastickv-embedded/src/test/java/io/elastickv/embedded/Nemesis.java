@@ -9,9 +9,9 @@ import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 
 /**
- * Does one fault after the other to a cluster of three: isolates members, cuts links one way, crashes and restarts
- * members, moves leaderships, lets clocks jump. Never more than one member is out of reach for good, so the cluster is
- * expected to get through.
+ * Injects one fault at a time into a cluster of three nodes. The faults are isolated members, one-way link failures,
+ * crashes and restarts, leadership transfers and clock jumps. At most one member stays unreachable, so the cluster is
+ * expected to make progress.
  */
 final class Nemesis {
 
@@ -26,15 +26,15 @@ final class Nemesis {
         this.shards = shards;
     }
 
-    /** What was done, in order. */
+    /** Returns the injected faults in order. */
     List<String> log() {
         return log;
     }
 
     /**
-     * Does faults for about {@code duration}, then repairs all.
+     * Injects faults for about {@code duration}, and then repairs all faults.
      *
-     * @param hold lets a state last for so many milliseconds while the load goes on
+     * @param hold keeps the current state for the given number of milliseconds while the load continues
      */
     void run(Duration duration, LongConsumer hold) {
         long endNanos = System.nanoTime() + duration.toNanos();

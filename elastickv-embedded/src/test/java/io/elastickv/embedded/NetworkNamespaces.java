@@ -14,14 +14,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Machines that have a network of their own: a Linux network namespace for each, with its own address, all on one
- * bridge, and this process on the bridge as well. The links between any two can be cut, in one direction or both, and
- * be made to lose packets, by the kernel's packet filter: connections stay open and hear nothing, as when a cable is
- * pulled.
+ * Simulates machines on their own network. Each machine is a Linux network namespace with its own address. One bridge
+ * connects all machines and this process. The kernel's packet filter can cut any link in one or both directions, or
+ * make a link lose packets. Connections then stay open but receive nothing, as if a cable were unplugged.
  *
- * <p>Needs root, {@code ip} and {@code iptables}, and fails without. What it makes is named after this process and is
- * removed by {@link #close}, at the latest when this JVM ends; what a killed JVM left behind is removed by the next
- * one. Not thread-safe.
+ * <p>Requires root, {@code ip} and {@code iptables}, and fails without them. The namespaces and links are named after
+ * this process. They are removed by {@link #close}, or at the latest when this JVM exits. The next JVM removes the
+ * leftovers of a killed JVM. This class is not thread-safe.
  */
 final class NetworkNamespaces implements Machines, AutoCloseable {
 
@@ -31,7 +30,10 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
     private final int size;
     private final String id = Long.toString(ProcessHandle.current().pid(), Character.MAX_RADIX);
     private final String network;
-    /** {@code cut[from][to]}: what {@code from} sends does not reach {@code to}. This process is the last. */
+    /**
+     * If {@code cut[from][to]} is true, packets from {@code from} to {@code to} are dropped. This process has the last
+     * index.
+     */
     private final boolean[][] cut;
 
     private final double[] loss;
@@ -39,17 +41,17 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
     private final Thread atExit = new Thread(this::remove, "remove-namespaces");
 
     /**
-     * Makes {@code size} machines, all connected.
+     * Creates {@code size} fully connected machines.
      *
-     * @throws IllegalStateException if this process may not, or the tools are not there; the message says what to do
+     * @throws IllegalStateException if this process lacks the permission or the tools; the message gives the remedy
      */
     NetworkNamespaces(int size) {
         this.size = size;
         this.moves = new int[size];
         this.cut = new boolean[size + 1][size + 1];
         this.loss = new double[size + 1];
-        // A network of its own for each process that runs at the same time, more likely than not; the kernel tells if
-        // not.
+        // Deriving the subnet from the process ID usually gives concurrent processes different subnets. The kernel
+        // reports a collision.
         long number = ProcessHandle.current().pid() % (64 * 256);
         this.network = "10." + (128 + number / 256) + "." + number % 256 + ".";
         removeAbandoned();
@@ -108,19 +110,19 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
         return List.of("ip", "netns", "exec", namespaceOf(member));
     }
 
-    /** Gives a machine an address that none has had. */
+    /** Gives a machine an address that has not been used before. */
     void renumber(int member) {
         run("", "ip", "-n", namespaceOf(member), "addr", "del", addressOf(member) + "/24", "dev", "eth0");
         moves[member]++;
         run("", "ip", "-n", namespaceOf(member), "addr", "add", addressOf(member) + "/24", "dev", "eth0");
     }
 
-    /** How {@link #set} and {@link #lose} call this process. */
+    /** Returns the index that stands for this process in {@link #set} and {@link #lose}. */
     int client() {
         return size;
     }
 
-    /** Cuts the links that {@code cuts} says, in one step at each machine, and repairs all others. */
+    /** Cuts the links marked in {@code cuts} and restores all other links. The change is atomic on each machine. */
     void set(boolean[][] cuts) {
         for (int from = 0; from <= size; from++) {
             System.arraycopy(cuts[from], 0, cut[from], 0, size + 1);
@@ -128,13 +130,13 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
         filterAll();
     }
 
-    /** Lets member {@code member} lose this share of what it is sent. */
+    /** Makes the member lose the given fraction of its incoming packets. */
     void lose(int member, double share) {
         loss[member] = share;
         filter(member);
     }
 
-    /** Everything reaches everybody. */
+    /** Restores all links and stops all packet loss. */
     void heal() {
         for (boolean[] row : cut) {
             Arrays.fill(row, false);
@@ -150,8 +152,8 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
     }
 
     /**
-     * The whole filter of a machine, replaced in one step. This process has none: the others drop what comes from it,
-     * and what goes to it.
+     * Atomically replaces all filter rules of a machine. This process has no filter of its own, so the machines drop
+     * the packets both from and to this process.
      */
     private void filter(int member) {
         StringBuilder rules =
@@ -198,7 +200,7 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
         }
     }
 
-    /** Removes what a process made that is no more. */
+    /** Removes the namespaces and links of processes that have exited. */
     private static void removeAbandoned() {
         List<String> owners = new ArrayList<>();
         if (Files.isDirectory(KNOWN)) {
@@ -223,7 +225,8 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
 
     private static void remove(String owner) {
         for (int i = 0; Files.exists(KNOWN.resolve(NAMES + owner + "n" + i)); i++) {
-            // By itself the pair goes only after the namespace, which the kernel clears away when it has the time.
+            // Deletes the veth pair explicitly. Otherwise, the pair would remain until the kernel removes the
+            // namespace, which happens asynchronously.
             tryRun("ip", "link", "del", NAMES + owner + "v" + i);
             tryRun("ip", "netns", "del", NAMES + owner + "n" + i);
         }
@@ -234,18 +237,19 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
         try {
             run("", command);
         } catch (IllegalStateException e) {
-            // It was not there; if it cannot be removed, the next one to make it says so.
+            // The object did not exist. If it exists but cannot be removed, the next attempt to create it reports the
+            // error.
         }
     }
 
-    /** Removes everything; the processes in it must have ended. */
+    /** Removes all namespaces and links. The processes in the namespaces must have exited. */
     @Override
     public void close() {
         remove();
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {
-            // The JVM ends.
+            // The JVM is already shutting down.
         }
     }
 }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 @Tag("netns")
 class NetworkNamespacesIT {
 
-    /** A killed JVM takes seconds to go on a busy machine, and its namespace goes after it. */
+    /** On a busy machine, a killed JVM takes seconds to exit, and its namespace exists until then. */
     @Test
     void theNextNetworkIsMadeWhileAProcessOfTheLastIsStillThere() throws IOException, InterruptedException {
         Process late;

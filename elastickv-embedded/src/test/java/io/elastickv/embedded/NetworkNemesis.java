@@ -9,9 +9,10 @@ import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Partitions the network of a {@link ProcessCluster} on {@link NetworkNamespaces} at random: in halves, around one
- * member, around a leader, in one direction, so that two halves share one member, so that each member sees another
- * majority; lets links lose packets; and kills and pauses members while the network is so.
+ * Randomly partitions the network of a {@link ProcessCluster} that runs on {@link NetworkNamespaces}. A partition can
+ * split the cluster in halves, isolate a member or a leader, cut links in one direction, leave one member connected to
+ * both halves, or give each member a different majority. This class also causes packet loss, and kills and pauses
+ * members during partitions.
  */
 final class NetworkNemesis {
 
@@ -35,11 +36,11 @@ final class NetworkNemesis {
     }
 
     /**
-     * Does faults for about {@code nanos}, waits until all members serve, and ends with one more partition, which it
-     * repairs before it returns: so what the caller sees next is how that heals, and not how long a process takes to
-     * start while all others are busy.
+     * Injects faults for about {@code nanos} and waits until all members serve requests. Then creates and heals one
+     * last partition. The caller therefore observes the recovery from a partition, and not the startup time of a
+     * process on a busy machine.
      *
-     * @return what was done, in words
+     * @return a description of the injected faults
      */
     String run(long nanos) {
         log.clear();
@@ -52,7 +53,7 @@ final class NetworkNemesis {
                 hold(0, 1_500);
             }
             if (random.nextInt(3) > 0) {
-                // Otherwise one partition follows upon the other.
+                // If this branch is not taken, the next partition directly replaces the current partition.
                 log.add("heal");
                 network.heal();
                 hold(0, 2_000);
@@ -72,8 +73,8 @@ final class NetworkNemesis {
     }
 
     /**
-     * The longest time from the repair, or from the start of its node if that was later, until a member that was killed
-     * served.
+     * Returns the longest time that a killed member needed to serve requests again. The time is measured from the
+     * repair, or from the start of the member's node if that was later.
      */
     long slowestRejoinNanos() {
         return slowestRejoinNanos;
@@ -91,7 +92,7 @@ final class NetworkNemesis {
         switch (random.nextInt(8)) {
             case 0 -> {
                 List<Integer> minority = order.subList(0, 1 + random.nextInt(size / 2));
-                // The client is on one side, too, or sees both.
+                // The client is either on one side of the partition or connected to both sides.
                 List<Integer> side = new ArrayList<>(minority);
                 int client = random.nextInt(3);
                 if (client == 0) {
@@ -122,7 +123,8 @@ final class NetworkNemesis {
                 log.add("cut " + order.get(0) + " -> " + order.get(1));
             }
             case 5 -> {
-                // Each sees itself and its neighbours on a ring: of five a majority, and everybody another one.
+                // Each member reaches only its neighbors on a ring. With five members, each member sees a different
+                // majority.
                 for (int i = 0; i < size; i++) {
                     for (int j = 0; j < size; j++) {
                         int distance = Math.floorMod(j - i, size);
@@ -132,7 +134,7 @@ final class NetworkNemesis {
                 log.add("ring " + order);
             }
             case 6 -> {
-                // Two halves that only the first one sees.
+                // Only the first member can reach both halves.
                 int half = (size - 1) / 2;
                 for (int i = 1; i <= half; i++) {
                     for (int j = half + 1; j < size; j++) {
@@ -154,7 +156,10 @@ final class NetworkNemesis {
         network.set(cuts);
     }
 
-    /** Cuts all links between {@code side} and the others, the client among them if it is told so. */
+    /**
+     * Cuts all links between {@code side} and the other machines. The client's links are cut only if {@code clientToo}
+     * is true.
+     */
     private void separate(boolean[][] cuts, List<Integer> side, boolean clientToo) {
         for (int i = 0; i < cuts.length; i++) {
             for (int j = 0; j < cuts.length; j++) {

@@ -18,26 +18,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The node that leads the catalog dies as by SIGKILL right before or right after it has written down a step of an
- * operation, and is started again. Whoever leads the catalog then finishes or undoes the operation. Nothing is left of
- * it that should not be, on no node; no acknowledged write is lost, and all that clients saw is linearizable.
- * {@code DriverFailoverTest} has the same without processes, and more of it.
+ * Tests recovery when the catalog leader crashes, as with SIGKILL, directly before or after it records a step of an
+ * operation. The node is restarted, and the next catalog leader completes or rolls back the operation. No node may keep
+ * leftovers, no acknowledged write may be lost, and the clients' history must be linearizable.
+ * {@code DriverFailoverTest} covers more cases of this kind without separate processes.
  */
 @Tag("extended")
 final class OperationCrashIT {
 
     private static final int SIZE = 5;
-    /** More than any of them has, but for those that repeat themselves. */
+    /** More steps than any operation has, except for operations with repeating steps. */
     private static final int MOST_STEPS = 24;
 
     private static final Duration GRACE = Duration.ofSeconds(20);
 
-    /** Which steps there were, by the names of {@code CrashingCatalogStore}. */
+    /** The steps at which a crash occurred, as named by {@code CrashingCatalogStore}. */
     private final Set<String> crashes = new TreeSet<>();
 
     private int cases;
 
-    /** Every kind of operation, every step, before and after. */
+    /** Crashes before and after every step of every kind of operation. */
     @Test
     @Tag("soak")
     void everyStepOfEveryOperationSurvivesItsDriver(@TempDir Path directory) {
@@ -86,7 +86,7 @@ final class OperationCrashIT {
                 .contains("JOINING", "ACTIVE", "DRAINING", "GONE");
     }
 
-    /** Who dies over a step must be back before it is taken for lost, too. */
+    /** The node that crashes at a step must restart before it is also declared lost. */
     @Test
     @Tag("soak")
     void everyStepOfTheLossOfANodeSurvivesItsDriver(@TempDir Path directory) {
@@ -101,8 +101,8 @@ final class OperationCrashIT {
     }
 
     /**
-     * Where a merge has moved a piece and has to ask for the next one, it must not end because nobody answers for a
-     * while.
+     * A merge that has moved one chunk and must request the next chunk must not abort because the shard is temporarily
+     * unavailable.
      */
     @Test
     @Tag("soak")
@@ -110,7 +110,8 @@ final class OperationCrashIT {
         long seed = Long.getLong("elastickv.crash.seed", System.nanoTime());
         System.out.println("seed " + seed + ": decides on nodes and shards");
         try (OperationCrashRig rig = new OperationCrashRig(directory, SIZE, seed)) {
-            // Begun, given, taken in, deleted: the fifth one is the first of the second piece.
+            // The first four steps begin the merge, and send, import and delete the first chunk. The fifth step is the
+            // first step of the second chunk.
             assertThat(crash(rig, OperationScenario.mergeWhileAMajorityIsAway(), false, 5))
                     .isTrue();
             rig.stopAndVerify();
@@ -131,7 +132,7 @@ final class OperationCrashIT {
         }
     }
 
-    /** One step, another one each time. */
+    /** Crashes at one randomly chosen step. */
     @Test
     void someStepOfASplitOrAMergeSurvivesItsDriver(@TempDir Path directory) {
         long seed = Long.getLong("elastickv.crash.seed", System.nanoTime());
@@ -146,7 +147,7 @@ final class OperationCrashIT {
         }
     }
 
-    /** Whether there was such a step. */
+    /** Crashes the catalog leader at the given step, and returns whether the operation had that step. */
     private boolean crash(OperationCrashRig rig, OperationScenario scenario, boolean before, int step) {
         String what = scenario.name() + ", " + (before ? "before" : "after") + " step " + step;
         long start = System.nanoTime();

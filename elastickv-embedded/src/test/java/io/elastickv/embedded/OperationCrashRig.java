@@ -30,11 +30,14 @@ import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
-/** Processes of which the one that leads the catalog can be made to die over a step, under load. Not thread-safe. */
+/**
+ * A cluster of processes under load, in which a test can crash the catalog leader at a chosen step of an operation.
+ * This class is not thread-safe.
+ */
 final class OperationCrashRig implements AutoCloseable {
 
     static final Duration PATIENCE = Duration.ofSeconds(60);
-    /** Some 3 MB: a merge of half of them takes more than one piece. */
+    /** About 3 MB of data, so that merging half of the entries takes more than one merge chunk. */
     private static final int ENTRIES = 30_000;
 
     private static final Duration POLL = Duration.ofMillis(20);
@@ -51,12 +54,12 @@ final class OperationCrashRig implements AutoCloseable {
     private boolean lost;
     private int tokens;
 
-    /** Processes of which none is away for so long that it is taken for lost. */
+    /** Creates a cluster in which no node stays down long enough to be declared lost. */
     OperationCrashRig(Path directory, int size, long seed) {
         this(directory, size, seed, Map.of());
     }
 
-    /** Processes that are taken for lost when they were away for {@code grace}. */
+    /** Creates a cluster that declares a node lost after the node has been down for {@code grace}. */
     OperationCrashRig(Path directory, int size, long seed, Duration grace) {
         this(directory, size, seed, Map.of("replaceAfterMillis", "" + grace.toMillis()));
     }
@@ -85,7 +88,7 @@ final class OperationCrashRig implements AutoCloseable {
         return cluster.client().admin();
     }
 
-    /** What the cluster would do next, and what not and why; for messages. */
+    /** Returns the cluster's planned and rejected operations with their reasons, for use in failure messages. */
     String plan() {
         try {
             return client().plan(PATIENCE).toString();
@@ -109,9 +112,9 @@ final class OperationCrashRig implements AutoCloseable {
         return list.get(random.nextInt(list.size()));
     }
 
-    // ---- what there is
+    // ---- cluster state
 
-    /** A shard that has a leader. */
+    /** Returns a shard that has a leader. */
     ShardInfo shard() {
         await(
                 "leaders",
@@ -120,14 +123,14 @@ final class OperationCrashRig implements AutoCloseable {
         return anyOf(client().shards());
     }
 
-    /** A follower of a shard. */
+    /** Returns a follower of the shard. */
     String followerOf(ShardInfo shard) {
         return anyOf(shard.replicas().stream()
                 .filter(node -> !node.equals(shard.leader().orElseThrow()))
                 .toList());
     }
 
-    /** A running member without a replica of a shard. */
+    /** Returns a running member that has no replica of the shard. */
     String freeOf(ShardInfo shard) {
         return anyOf(running(name -> !shard.replicas().contains(name)));
     }
@@ -159,7 +162,7 @@ final class OperationCrashRig implements AutoCloseable {
         return cluster.isRunning(i) && !cluster.isPaused(i) && cluster.member(i).isAlive();
     }
 
-    /** One that leads the catalog now. */
+    /** Returns the current catalog leader. */
     String catalogLeader() {
         List<String> found = new ArrayList<>();
         await("a leader of the catalog", () -> {
@@ -174,7 +177,7 @@ final class OperationCrashRig implements AutoCloseable {
         try {
             return member(name).ask(command).join();
         } catch (CompletionException e) {
-            return null; // it has just ended
+            return null; // The process has just exited.
         }
     }
 
@@ -191,13 +194,13 @@ final class OperationCrashRig implements AutoCloseable {
         return found.get(0);
     }
 
-    // ---- what is done to it
+    // ---- actions
 
     void kill(String name) {
         cluster.kill(ProcessCluster.numberOf(name));
     }
 
-    /** Starts a member again; it serves when this returns. */
+    /** Restarts a member and waits until it serves requests. */
     void start(String name) {
         cluster.start(ProcessCluster.numberOf(name));
         cluster.awaitServing();
@@ -212,7 +215,7 @@ final class OperationCrashRig implements AutoCloseable {
         cluster.resume(ProcessCluster.numberOf(name));
     }
 
-    /** Kills the node that has joined; it does not come back. */
+    /** Permanently kills the node that has joined. */
     void lose() {
         ProcessMember member = Objects.requireNonNull(joined);
         lost = true;
@@ -220,7 +223,7 @@ final class OperationCrashRig implements AutoCloseable {
         member.awaitEnd();
     }
 
-    /** Starts a node that joins; see {@link #hasJoined}. Once at a time. */
+    /** Starts a node that joins the cluster; see {@link #hasJoined}. Only one such node may exist at a time. */
     void join() {
         lost = false;
         joined = cluster.launchToJoin(cluster.size());
@@ -241,7 +244,7 @@ final class OperationCrashRig implements AutoCloseable {
         return client().nodes().stream().anyMatch(node -> node.name().equals(name) && node.member());
     }
 
-    /** Has the node that has joined leave again, in good order. */
+    /** Makes the node that has joined leave the cluster gracefully. */
     void leave() {
         automation(Automation.REPAIRS);
         admin().drainNode(joinedName(), PATIENCE);
@@ -249,14 +252,14 @@ final class OperationCrashRig implements AutoCloseable {
         forgetLeft();
     }
 
-    /** Sees that the process that has joined and left has nothing of the cluster any more, and ends it. */
+    /** Checks that the node that joined and left retains no cluster data, and stops its process. */
     void forgetLeft() {
         awaitNone("leftovers", "left over on a node that has left", List.of(joinedName()));
         await("it has no replica", () -> "[]".equals(ask(joinedName(), "groups")));
         forgetLost();
     }
 
-    /** Ends the process that has joined, if need be, and deletes what it has. */
+    /** Kills the process of the node that has joined, if it is still running, and deletes its data. */
     void forgetLost() {
         ProcessMember member = joined;
         if (member != null) {
@@ -279,8 +282,8 @@ final class OperationCrashRig implements AutoCloseable {
     }
 
     /**
-     * Has the node that leads the catalog begin an operation; if that dies over it and nothing has begun, its
-     * successor.
+     * Makes the catalog leader start an operation. If the leader crashes before the operation has started, retries on
+     * the next leader.
      */
     void begin(Operation operation) {
         String text = CrashingCatalogStore.text(operation);
@@ -294,21 +297,21 @@ final class OperationCrashRig implements AutoCloseable {
     }
 
     /**
-     * Begins something, kills the node that leads the catalog over a step of it and starts that again, and waits for
-     * the end.
+     * Starts an operation, crashes the catalog leader at one step, restarts that node, and waits until the operation
+     * has ended.
      *
-     * @param before whether before the step is written down, not after
-     * @param step which one, from 1
-     * @param restarts whether the node may be started again
-     * @param ended whether it has ended; asked when {@code begin} has returned
-     * @return what the step was; empty if there was no such step
+     * @param before true to crash before the step is recorded, false to crash afterwards
+     * @param step the number of the step, starting at 1
+     * @param restarts reports whether the node may be restarted
+     * @param ended reports whether the operation has ended; called after {@code begin} has returned
+     * @return the name of the step, or an empty string if the operation had no such step
      */
     String crash(boolean before, int step, Runnable begin, BooleanSupplier restarts, BooleanSupplier ended) {
         Path token = directory.resolve("crash-" + ++tokens);
         histories.begin();
         long revision;
         do {
-            // What the driver writes down by itself, such as who is up, must not be taken for a step.
+            // Catalog changes that the placement driver makes on its own, such as node states, must not count as steps.
             revision = revision();
             for (String name : running(any -> true)) {
                 String armed = ask(name, "arm " + (before ? "before " : "after ") + (revision + step) + " " + token);
@@ -347,7 +350,7 @@ final class OperationCrashRig implements AutoCloseable {
         return true;
     }
 
-    /** Asks again while it is refused, such as because a node that it concerns is just away. */
+    /** Retries the request while it is rejected, for example because an affected node is temporarily down. */
     private static void ask(Runnable begin) {
         await("it is not refused", () -> {
             try {
@@ -355,15 +358,16 @@ final class OperationCrashRig implements AutoCloseable {
             } catch (InvalidRequestException e) {
                 return false;
             } catch (ElastickvException e) {
-                // What has begun goes on; whatever that is, it is looked at in the end.
+                // An operation that has started continues. The result is checked at the end in either case.
             }
             return true;
         });
     }
 
-    /** Waits until every node has exactly what the catalog says, with all replicas that should be there. */
+    /** Waits until every node hosts exactly the replicas listed in the catalog, and no replica is missing. */
     void awaitWhole(String what) {
-        // A repair may well put a replica where one was removed, over what that has left.
+        // Checks for leftovers before enabling repairs, because a repair may place a new replica over the leftovers of
+        // a removed replica.
         awaitNone("leftovers", what, running(any -> true));
         automation(Automation.REPAIRS);
         awaitNone("problems", what, running(any -> true));
@@ -378,7 +382,7 @@ final class OperationCrashRig implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    /** Waits until each of the nodes answers that there are none. */
+    /** Waits until each of the nodes answers the question with an empty list. */
     private void awaitNone(String question, String what, List<String> names) {
         List<String> found = new ArrayList<>();
         try {
@@ -397,7 +401,7 @@ final class OperationCrashRig implements AutoCloseable {
         }
     }
 
-    /** Checks what clients saw since the last crash, and that all goes on. */
+    /** Checks the clients' history since the last crash, and checks that the load still makes progress. */
     void checkData(String what) {
         increments.awaitProgress(10);
         histories.endAndCheck(what);
@@ -405,7 +409,7 @@ final class OperationCrashRig implements AutoCloseable {
         puts.deleteMostOfVerified();
     }
 
-    /** Ends the load, and checks that nothing was lost. */
+    /** Stops the load and checks that no data was lost. */
     void stopAndVerify() {
         increments.stopAndVerify("crashes over steps");
         puts.stopAndVerify();

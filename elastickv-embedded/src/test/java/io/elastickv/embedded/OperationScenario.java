@@ -14,17 +14,17 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** An operation, what it needs before, when it has ended and what to put right after it, on real processes. */
+/** Describes an operation on real processes: its preparation, its end condition, and the cleanup afterwards. */
 final class OperationScenario {
 
     private static final Duration TIMEOUT = OperationCrashRig.PATIENCE;
     private static final int MOST_SHARDS = 6;
-    /** So few that what they hold is given in one piece, however much has been written by then. */
+    /** A slot count so small that the slots' data fits into one merge chunk, however much has been written. */
     private static final int NARROW = 64;
-    /** The beginning of a merge, two pieces and a part of the third. */
+    /** The number of steps that covers the start of a merge, two merge chunks, and part of the third chunk. */
     private static final int STEPS_OF_PIECES = 12;
 
-    /** The catalog never changes what it owns. */
+    /** The catalog's epoch is constant, because the catalog's ownership never changes. */
     private static final long CATALOG_EPOCH = 1;
 
     private static final Bytes KEY = Bytes.utf8("relieved");
@@ -39,7 +39,7 @@ final class OperationScenario {
     private Predicate<OperationCrashRig> restarts = rig -> true;
     private long knownOperations;
     private int steps = Integer.MAX_VALUE;
-    /** A node that the scenario is about. */
+    /** The node that the scenario operates on. */
     private String node = "";
 
     private OperationScenario(String name, int leastSteps, Consumer<OperationCrashRig> begin) {
@@ -68,7 +68,10 @@ final class OperationScenario {
         return this;
     }
 
-    /** The steps after so many are like those before, as often as there are more pieces of data. */
+    /**
+     * Declares that the steps after the first {@code count} only repeat earlier steps for each additional chunk of
+     * data.
+     */
     private OperationScenario repeatingAfter(int count) {
         steps = count;
         return this;
@@ -78,12 +81,12 @@ final class OperationScenario {
         return name;
     }
 
-    /** How often the catalog is written at least, from its beginning to its end. */
+    /** Returns the minimum number of catalog writes from the start of the operation to its end. */
     int leastSteps() {
         return leastSteps;
     }
 
-    /** After how many steps there is nothing new. */
+    /** Returns the number of steps after which the steps only repeat. */
     int steps() {
         return steps;
     }
@@ -102,14 +105,14 @@ final class OperationScenario {
     }
 
     boolean hasEnded(OperationCrashRig rig) {
-        // One picture for both questions: whether something has begun, and whether all has ended.
+        // Uses the same list to check both that an operation has started and that all operations have ended.
         List<OperationInfo> operations = rig.client().operations();
         return ended.test(rig)
                 && operations.stream().noneMatch(OperationInfo::isRunning)
                 && (!begins || last(operations) > knownOperations);
     }
 
-    /** Whether the driver that died may be started again. */
+    /** Returns whether the node of the crashed placement driver may be restarted. */
     boolean restarts(OperationCrashRig rig) {
         return restarts.test(rig);
     }
@@ -131,7 +134,7 @@ final class OperationScenario {
         return scenario;
     }
 
-    /** All of them but {@link #loseForGood}. */
+    /** Returns all scenarios except {@link #loseForGood}. */
     static List<OperationScenario> all() {
         return List.of(
                 asked("add", 2, rig -> {
@@ -284,7 +287,9 @@ final class OperationScenario {
         rig.admin().splitShard(rig.client().shards().get(0).id(), KeySlot.COUNT - NARROW, TIMEOUT);
     }
 
-    /** Another one than the one that is going to die over the operation. */
+    /**
+     * Returns a node with a replica of the shard, other than the catalog leader that will crash during the operation.
+     */
     private static String victim(OperationCrashRig rig, ShardInfo shard) {
         String driver = rig.catalogLeader();
         return rig.anyOf(
@@ -308,7 +313,7 @@ final class OperationScenario {
         return scenario[0];
     }
 
-    /** What is asked of it arrives when the operation has been given up. */
+    /** Moves a replica to a stuck node, which receives the requests only after the operation has been aborted. */
     private static OperationScenario moveToAStuckNode() {
         OperationScenario[] scenario = new OperationScenario[1];
         ShardInfo[] shard = new ShardInfo[1];
@@ -347,8 +352,9 @@ final class OperationScenario {
     }
 
     /**
-     * The driver and another node have replicas of the right shard, and both are away for longer than an operation may
-     * be without progress. Each node has a replica of the catalog, so that goes on with the other three.
+     * Merges two shards while a majority of the right-hand shard is down. The placement driver's node and one other
+     * node host that shard, and both stay down for longer than an operation may go without progress. Every node has a
+     * catalog replica, so the catalog continues on the other three nodes.
      */
     static OperationScenario mergeWhileAMajorityIsAway() {
         OperationScenario[] scenario = new OperationScenario[1];
@@ -358,7 +364,7 @@ final class OperationScenario {
                         rig -> rig.admin()
                                 .mergeShards(rig.client().shards().get(0).id(), TIMEOUT))
                 .after(rig -> {
-                    while (rig.client().shards().size() > 2) { // the right one must take more than one piece
+                    while (rig.client().shards().size() > 2) { // The right-hand shard must need more than one chunk.
                         rig.admin().mergeShards(rig.client().shards().get(1).id(), TIMEOUT);
                     }
                     rig.shard();
@@ -418,12 +424,12 @@ final class OperationScenario {
                 rig.admin().moveReplica(shard.id(), rig.followerOf(shard), rig.joinedName(), TIMEOUT);
                 return true;
             } catch (UnavailableException e) {
-                return false; // on a busy machine a move may take too long, and is undone
+                return false; // On a busy machine, a move may time out and be rolled back.
             }
         });
     }
 
-    /** The node that drains leads the catalog, so hands over what drives its own drain. */
+    /** Drains the catalog leader, which must therefore hand over the placement driver that runs the drain. */
     private static OperationScenario drainTheDriver() {
         return new OperationScenario("drain the driver", 6, rig -> rig.admin().drainNode(rig.joinedName(), TIMEOUT))
                 .after(rig -> {
@@ -437,7 +443,10 @@ final class OperationScenario {
                 .then(OperationCrashRig::forgetLeft);
     }
 
-    /** Whether a node with a replica of it does; hands it over if another one was elected meanwhile. */
+    /**
+     * Returns whether the node, which has a catalog replica, leads the catalog. Starts a leadership transfer if another
+     * node has been elected.
+     */
     private static boolean leadsTheCatalog(OperationCrashRig rig, String node) {
         String leader = rig.catalogLeader();
         if (isQuiet(rig) && !leader.equals(node)) {
@@ -446,7 +455,7 @@ final class OperationScenario {
         return leader.equals(node) && isQuiet(rig);
     }
 
-    /** A node is away for longer than the grace period: its replica is replaced, and the node is forgotten. */
+    /** Keeps a node down beyond the grace period, so that the cluster replaces its replica and removes the node. */
     static OperationScenario loseForGood() {
         return new OperationScenario("lose a node for good", 4, OperationCrashRig::lose)
                 .after(rig -> {

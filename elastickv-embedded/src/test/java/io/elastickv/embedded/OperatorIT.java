@@ -25,12 +25,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An operator does one thing after the other that is allowed, in any order, under load: nodes come, go and are
- * restarted, shards are split, merged and moved, the replication factor changes. Each must be done in time, whatever
- * came before.
+ * Performs valid operator actions one at a time, in random order and under load. Nodes join, leave and restart. Shards
+ * are split, merged and moved, and the replication factor changes. Each action must finish in time, regardless of the
+ * earlier actions.
  */
 @Tag("soak")
-@SuppressWarnings("deprecation") // calls as programs of the first release do
+@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class OperatorIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -183,7 +183,10 @@ final class OperatorIT {
         return anyOf(possible);
     }
 
-    /** Again if it is refused because the cluster has changed by itself; what is only busy must be waited for. */
+    /**
+     * Performs an action, and retries if the action is rejected because the cluster has changed on its own. A cluster
+     * that is merely busy must wait instead of rejecting the action.
+     */
     private String perform() {
         List<String> refusals = new ArrayList<>();
         String[] done = new String[1];

@@ -11,9 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Five processes on five machines with a real network between them, which is partitioned at random while members are
- * killed and paused; every member is asked all the time, and what they answered must be linearizable.
- * {@code -Delastickv.chaos.seconds} says how long the soak lasts, {@code -Delastickv.chaos.seed} repeats its decisions.
+ * Tests five processes on five simulated machines with a real network. The network is partitioned at random while
+ * members are killed and paused. Every member continuously receives requests, and the history must be linearizable.
+ * {@code -Delastickv.chaos.seconds} sets the duration of the soak test, and {@code -Delastickv.chaos.seed} reproduces
+ * its random decisions.
  */
 @Tag("netns")
 final class PartitionIT {
@@ -21,7 +22,7 @@ final class PartitionIT {
     private static final int SIZE = 5;
     private static final long EPOCH_NANOS = 15_000_000_000L;
 
-    /** From a repair until every member whose node runs has written and read a key of every shard. */
+    /** The time allowed from a repair until every running member has written and read a key of every shard. */
     private static final Duration HEALED_WITHIN = Duration.ofSeconds(10);
 
     @Test

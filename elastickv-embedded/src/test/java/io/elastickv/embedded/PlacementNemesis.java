@@ -12,10 +12,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Splits, merges and moves shards at random, one after the other, until it is closed. What fails because of other
- * faults is given up; what becomes of it is the cluster's concern.
+ * Splits, merges and moves shards at random, one operation at a time, until it is closed. An operation that fails
+ * because of other faults is not retried; the cluster must complete it or roll it back.
  */
-@SuppressWarnings("deprecation") // calls as programs of the first release do
+@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class PlacementNemesis implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -31,7 +31,7 @@ final class PlacementNemesis implements AutoCloseable {
     private final AtomicInteger transfers = new AtomicInteger();
     private final AtomicInteger givenUp = new AtomicInteger();
 
-    /** Begins. */
+    /** Starts the operations in a background thread. */
     PlacementNemesis(ClusterView view, long seed) {
         this.view = view;
         this.random = new SplittableRandom(seed);
@@ -92,7 +92,7 @@ final class PlacementNemesis implements AutoCloseable {
         }
     }
 
-    /** Ends; waits for the operation that is under way. */
+    /** Stops the thread, after waiting for the operation in progress. */
     @Override
     public void close() {
         closed.set(true);

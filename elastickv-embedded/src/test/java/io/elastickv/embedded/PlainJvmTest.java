@@ -12,11 +12,11 @@ import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node with heap storage in a JVM without any flags, as later versions of Java will be. */
+/** Tests a node with heap storage in a JVM without any flags, which resembles future Java versions. */
 @Timeout(120)
 class PlainJvmTest {
 
-    /** What runs in that JVM. */
+    /** The program that runs in the JVM without flags. */
     static final class OneNode {
         private OneNode() {}
 

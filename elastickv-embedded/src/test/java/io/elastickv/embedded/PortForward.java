@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A published port, as a container has it: passes connections on to another port of the loopback interface, and keeps
- * what it has seen.
+ * Simulates a container's published port. Forwards connections to another port on the loopback interface, and records
+ * the forwarded bytes.
  */
 final class PortForward implements AutoCloseable {
     private static final long UNLIMITED = Long.MAX_VALUE;
@@ -58,7 +58,7 @@ final class PortForward implements AutoCloseable {
     private Void copy(Socket from, Socket to) throws IOException {
         try (to) {
             to.setTcpNoDelay(true);
-            // No multiple of a record, so that records arrive in parts.
+            // The buffer size is not a multiple of the record size, so records arrive in fragments.
             byte[] buffer = new byte[5_001];
             long idleAtNanos = System.nanoTime();
             for (int count; (count = from.getInputStream().read(buffer)) >= 0; ) {

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Processes killed and paused at random moments under load, for as long as {@code -Delastickv.chaos.seconds} says; the
- * histories of all members are checked, and counters count exactly once.
+ * Kills and pauses processes at random times under load, for the duration set by {@code -Delastickv.chaos.seconds}.
+ * Checks the histories of all members, and checks that each increment is applied exactly once.
  */
 final class ProcessChaosIT {
 

@@ -16,8 +16,9 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members, three unless said otherwise, in processes of their own, which can be killed and paused, and a storage-less
- * node in this one. Members are numbered from 0 and named {@code p0} and so on. Not thread-safe.
+ * A test cluster whose members run in separate processes, which can be killed and paused. A node without storage runs
+ * in this process as the client. There are three members by default. They are numbered from 0 and named {@code p0},
+ * {@code p1} and so on. This class is not thread-safe.
  */
 final class ProcessCluster implements AutoCloseable {
 
@@ -34,28 +35,28 @@ final class ProcessCluster implements AutoCloseable {
     private final HistoryLines history = new HistoryLines();
     private final ElastickvNode client;
 
-    /** A cluster of small members on the heap. */
+    /** Creates a cluster of small members with heap storage. */
     ProcessCluster(Path directory) {
         this(directory, "192m", Map.of());
     }
 
-    /** A cluster of three. */
+    /** Creates a cluster of three members. */
     ProcessCluster(Path directory, String heap, Map<String, String> settings) {
         this(directory, heap, settings, SIZE);
     }
 
     /**
-     * A cluster.
+     * Creates a cluster on the loopback interface.
      *
-     * @param heap how large the heap of each member may become
-     * @param settings see {@link ProcessNode}
-     * @param size how many members
+     * @param heap the maximum heap size of each member
+     * @param settings the settings described in {@link ProcessNode}
+     * @param size the number of members
      */
     ProcessCluster(Path directory, String heap, Map<String, String> settings, int size) {
         this(directory, heap, settings, size, Machines.LOOPBACK);
     }
 
-    /** A cluster on machines of its own. */
+    /** Creates a cluster on the given machines. */
     ProcessCluster(Path directory, String heap, Map<String, String> settings, int size, Machines machines) {
         this.machines = machines;
         this.ports = FreePorts.choose(size);
@@ -82,7 +83,7 @@ final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    /** How many members there are, running or not. */
+    /** Returns the number of members, including stopped members. */
     int size() {
         return members.length;
     }
@@ -99,7 +100,9 @@ final class ProcessCluster implements AutoCloseable {
         return client;
     }
 
-    /** What the loads of all members have told since the last call of {@link HistoryLines#take}. */
+    /**
+     * Returns the operations that the members' loads have reported since the last call of {@link HistoryLines#take}.
+     */
     HistoryLines history() {
         return history;
     }
@@ -108,14 +111,14 @@ final class ProcessCluster implements AutoCloseable {
         return directory.resolve(nameOf(i));
     }
 
-    /** The addresses of the members. */
+    /** Returns the addresses of the members. */
     List<String> seeds() {
         return IntStream.range(0, members.length)
                 .mapToObj(i -> machines.addressOf(i) + ":" + ports.get(i))
                 .toList();
     }
 
-    /** Starts member {@code i}, on the data it has. */
+    /** Starts member {@code i} on its existing data. */
     void start(int i) {
         if (members[i] != null) {
             throw new IllegalStateException(nameOf(i) + " is running");
@@ -123,14 +126,14 @@ final class ProcessCluster implements AutoCloseable {
         members[i] = launch(i);
     }
 
-    /** Starts a process for the place of member {@code i}, whether or not that runs. */
+    /** Starts a process with the configuration of member {@code i}, even if that member is already running. */
     ProcessMember launch(int i) {
         return launch(i, "seeds", ports.get(i));
     }
 
     /**
-     * Starts a process that is to join the cluster as member {@code i}, which is none of this cluster's places; always
-     * at the same address.
+     * Starts a process that joins the cluster as member {@code i}, which must not be one of the initial members. The
+     * same {@code i} always gets the same address.
      */
     ProcessMember launchToJoin(int i) {
         int port =
@@ -147,7 +150,7 @@ final class ProcessCluster implements AutoCloseable {
         return new ProcessMember(nameOf(i), machines.prefixOf(i), heap, all, history);
     }
 
-    /** Member {@code i}, which must be running. */
+    /** Returns member {@code i}, which must be running. */
     ProcessMember member(int i) {
         ProcessMember member = members[i];
         if (member == null) {
@@ -156,12 +159,12 @@ final class ProcessCluster implements AutoCloseable {
         return member;
     }
 
-    /** Whether member {@code i} has been started and not killed; it may be paused. */
+    /** Returns whether member {@code i} has been started and not killed. A paused member counts as running. */
     boolean isRunning(int i) {
         return members[i] != null;
     }
 
-    /** Starts those members again that have ended by themselves; which. */
+    /** Restarts the members that have exited on their own, and returns their numbers. */
     List<Integer> restartEnded() {
         List<Integer> ended = new ArrayList<>();
         for (int i = 0; i < members.length; i++) {
@@ -175,15 +178,15 @@ final class ProcessCluster implements AutoCloseable {
         return ended;
     }
 
-    /** Whether member {@code i} is stopped with SIGSTOP. */
+    /** Returns whether member {@code i} is paused with SIGSTOP. */
     boolean isPaused(int i) {
         return paused[i];
     }
 
     /**
-     * Waits until all members that run serve.
+     * Waits until all running members serve requests.
      *
-     * @return how long each took from its start until it had written and read a key of every shard, in ns
+     * @return for each member, the nanoseconds from its start until it had written and read a key of every shard
      */
     List<Long> awaitServing() {
         List<Long> nanos = new ArrayList<>();
@@ -195,7 +198,7 @@ final class ProcessCluster implements AutoCloseable {
         return nanos;
     }
 
-    /** Waits until all members that run, having been through something, serve again. */
+    /** Waits until all running members serve requests again after a fault. */
     void awaitServingAgain() {
         for (ProcessMember member : members) {
             if (member != null) {
@@ -205,7 +208,7 @@ final class ProcessCluster implements AutoCloseable {
         awaitServing();
     }
 
-    /** Waits until the client knows who leads {@code shard}; the member's name. */
+    /** Waits until the client knows the leader of {@code shard}, and returns the leader's name. */
     String awaitLeader(int shard) {
         return Awaitility.await()
                 .atMost(Duration.ofSeconds(20))
@@ -219,7 +222,7 @@ final class ProcessCluster implements AutoCloseable {
                 .orElseThrow();
     }
 
-    /** Stops members with SIGSTOP. */
+    /** Pauses members with SIGSTOP. */
     void pause(int... which) {
         for (int i : which) {
             member(i).pause();
@@ -227,7 +230,7 @@ final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    /** Lets members go on with SIGCONT. */
+    /** Resumes members with SIGCONT. */
     void resume(int... which) {
         for (int i : which) {
             member(i).resume();
@@ -235,7 +238,7 @@ final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    /** Kills members with SIGKILL, at once. */
+    /** Kills the given members simultaneously with SIGKILL. */
     void kill(int... which) {
         for (int i : which) {
             ProcessMember member = members[i];
@@ -253,7 +256,7 @@ final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    /** Kills all members with SIGKILL, at once. */
+    /** Kills all members simultaneously with SIGKILL. */
     void killAll() {
         kill(IntStream.range(0, members.length).toArray());
     }

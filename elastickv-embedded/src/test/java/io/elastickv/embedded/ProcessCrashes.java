@@ -12,22 +12,25 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What a {@link ProcessNode} answers to a test that lets it end over a change of the catalog:
+ * Handles the commands with which a test crashes a {@link ProcessNode} during a catalog change.
  *
  * <pre>
- * revision                       of the catalog
- * leads                          whether the node leads the catalog
- * arm before|after REVISION FILE ends the process over that revision, see {@link CrashingCatalogStore}
- * disarm
- * begin OPERATION                begins it as a driver would; its number
+ * revision                       returns the catalog's revision
+ * leads                          returns whether the node leads the catalog
+ * arm before|after REVISION FILE crashes the process at that revision, see {@link CrashingCatalogStore}
+ * disarm                         cancels the crash
+ * begin OPERATION                starts the operation as the placement driver would, and returns its number
  * problems                       see {@link NodeInspection#problems}
  * leftovers                      see {@link NodeInspection#leftovers}
- * groups                         of which the node has replicas
+ * groups                         returns the groups of which the node has replicas
  * </pre>
  */
 final class ProcessCrashes {
 
-    /** Gives up soon, so that tests see it give up; plans and looks for strays often. */
+    /**
+     * Settings that abort stalled operations early, so that tests can observe the abort, and that plan and search for
+     * stray replicas frequently.
+     */
     private static final DriverSettings IMPATIENT = new DriverSettings(
             DriverSettings.DEFAULT.planning(),
             500,
@@ -49,7 +52,7 @@ final class ProcessCrashes {
         return new NodeConfig.Driving(true, IMPATIENT, store::before);
     }
 
-    /** Carries out a command; the answer. */
+    /** Executes a command and returns the reply. */
     String answer(ElastickvNode node, String[] words) {
         try {
             return switch (words[0]) {

@@ -18,9 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Registers that all members of a {@link ProcessCluster} read and write, each through itself, one set of registers per
- * epoch; the histories of all processes are checked together. So a member that goes on after a pause is asked at once,
- * by threads that were paused with it, what it believes.
+ * Makes every member of a {@link ProcessCluster} read and write shared registers through its own node, and checks the
+ * histories of all processes together. Each epoch uses a new set of registers. The client threads are paused together
+ * with their member, so they query the member's possibly stale state as soon as the member resumes.
  */
 final class ProcessHistories {
 
@@ -35,10 +35,10 @@ final class ProcessHistories {
     private long undecided;
 
     /**
-     * Nothing runs yet.
+     * Creates an instance without starting any load.
      *
-     * @param clients threads per member
-     * @param keys how many registers
+     * @param clients the number of threads per member
+     * @param keys the number of registers
      */
     ProcessHistories(ProcessCluster cluster, long seed, int clients, int keys) {
         this.cluster = cluster;
@@ -47,7 +47,7 @@ final class ProcessHistories {
         this.keys = keys;
     }
 
-    /** Begins an epoch: the load of all members that run. */
+    /** Begins an epoch by starting the load on all running members. */
     void begin() {
         epoch++;
         for (int i = 0; i < cluster.size(); i++) {
@@ -57,16 +57,16 @@ final class ProcessHistories {
         }
     }
 
-    /** Member {@code i}, just started, takes part in this epoch. */
+    /** Adds member {@code i}, which has just started, to the current epoch. */
     void join(int i) {
         loads++;
-        // Not twice the same, in any process: a value must tell who wrote it.
+        // The writer name is unique across all processes, because each value must identify its writer.
         cluster.member(i)
                 .startLoad(
                         ProcessCluster.nameOf(i) + "." + loads + ".", "e" + epoch + "-", seed + loads, clients, keys);
     }
 
-    /** Ends the epoch, in which all members that run must be able to make progress; checks what was seen in it. */
+    /** Ends the epoch and checks its history. All running members must be able to make progress. */
     void endAndCheck(String context) {
         List<CompletableFuture<Void>> ends = new ArrayList<>();
         for (int i = 0; i < cluster.size(); i++) {
@@ -122,12 +122,12 @@ final class ProcessHistories {
         }
     }
 
-    /** How many operations succeeded in all epochs. */
+    /** Returns the number of successful operations in all epochs. */
     long succeeded() {
         return ok;
     }
 
-    /** How many epochs were too tangled to be decided. */
+    /** Returns the number of epochs whose history was too complex for the checker to decide. */
     long undecided() {
         return undecided;
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members in processes of their own, killed with SIGKILL: what no shutdown code can soften. */
+/** Tests members in separate processes that are killed with SIGKILL, so that no shutdown code runs. */
 final class ProcessIT {
 
     @Test
@@ -42,7 +42,8 @@ final class ProcessIT {
                     .contains("refused: dataDirectory = " + cluster.directoryOf(0))
                     .contains("in use by another node")
                     .contains("stop that one or give this node a directory of its own");
-            // Who has it goes on, and when that is gone another may have it.
+            // The owner of the directory continues to work. After the owner has exited, another process can use the
+            // directory.
             cluster.client().store().put(Bytes.utf8("k"), Bytes.utf8("v"));
             cluster.kill(0);
             cluster.start(0);
@@ -57,7 +58,7 @@ final class ProcessIT {
                 CounterLoad load =
                         new CounterLoad(() -> List.of(cluster.client()), seed, 4, 6, Duration.ofSeconds(10))) {
             load.awaitProgress(500);
-            // One key of each shard, written again and again by a thread each: the longest pause of any counts.
+            // One thread per shard repeatedly writes one key. The test measures the longest pause of any thread.
             KeyValueStore store = cluster.client().store().withTimeout(Duration.ofSeconds(10));
             AtomicBoolean stop = new AtomicBoolean();
             Queue<Long> pauses = new ConcurrentLinkedQueue<>();

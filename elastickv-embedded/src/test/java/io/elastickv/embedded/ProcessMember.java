@@ -25,16 +25,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
-/** One {@link ProcessNode} from its start to its end. Thread-safe. */
+/** Controls one {@link ProcessNode} process from its start until it exits. This class is thread-safe. */
 final class ProcessMember {
 
-    /** What lines begin with that say how long something took. */
+    /** The prefix of output lines that report a duration. */
     static final String TIMING = "timing: ";
 
-    /** What the line begins with that says that its node has started, and may still have to find the others. */
+    /**
+     * The prefix of the line reporting that the node has started. The node may not have found the other members yet.
+     */
     static final String STARTED = TIMING + "start() returned";
 
-    /** What lines begin with that whoever runs a test should see at once. */
+    /** The prefix of output lines that are immediately shown to the person running the test. */
     static final String SLOW = "slow: ";
 
     static final String CLASS_PATH =
@@ -57,9 +59,10 @@ final class ProcessMember {
     /**
      * Starts the process.
      *
-     * @param prefix what its command line begins with
-     * @param settings those of {@link ProcessNode}; {@code patch} is a directory of classes that replace the library's
-     * @param history gets what the member's load does
+     * @param prefix the prefix of the command line
+     * @param settings the settings of {@link ProcessNode}; {@code patch} is a directory of classes that replace the
+     *     library's classes
+     * @param history receives the operations of the member's load
      */
     ProcessMember(String name, List<String> prefix, String heap, Map<String, String> settings, HistoryLines history) {
         this.name = name;
@@ -71,7 +74,7 @@ final class ProcessMember {
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC"));
         for (String argument : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
-            // What the off-heap store needs: as this process got it.
+            // Passes on this JVM's flags, which the off-heap store needs.
             if (argument.startsWith("--add-") || argument.startsWith("--sun-") || argument.startsWith("--enable-")) {
                 command.add(argument);
             }
@@ -92,7 +95,7 @@ final class ProcessMember {
         reader.start();
     }
 
-    /** Compiles changed sources of the library, for the setting {@code patch}. */
+    /** Compiles modified library sources for use with the {@code patch} setting. */
     static Path compilePatch(List<Path> sources, Path directory) throws IOException {
         Path classes = Files.createDirectories(directory.resolve("classes"));
         Stream<String> options = Stream.of("-proc:none", "-cp", CLASS_PATH, "-d", classes.toString());
@@ -147,7 +150,7 @@ final class ProcessMember {
         }
     }
 
-    /** Asks what {@link ProcessCrashes} answers; the future fails if the process ends. */
+    /** Sends a {@link ProcessCrashes} command and returns the reply. The future fails if the process exits. */
     CompletableFuture<String> ask(String command) {
         int number = nextQuestion.incrementAndGet();
         CompletableFuture<String> question = new CompletableFuture<>();
@@ -164,19 +167,19 @@ final class ProcessMember {
         return process.pid();
     }
 
-    /** Whether it runs. */
+    /** Returns whether the process is running. */
     boolean isAlive() {
         return process.isAlive();
     }
 
-    /** What it said, except for histories. */
+    /** Returns the output of the process, without the history lines. */
     String output() {
         synchronized (output) {
             return output.toString();
         }
     }
 
-    /** What it said of how long its start took. */
+    /** Returns the startup timings that the process has reported. */
     String timings() {
         return output().lines()
                 .filter(line -> line.startsWith(TIMING) || line.contains("recovered "))
@@ -185,8 +188,8 @@ final class ProcessMember {
     }
 
     /**
-     * Waits until it has written and read a key of every shard; how long that took from the start of the process, in
-     * ns.
+     * Waits until the member has written and read a key of every shard, and returns the nanoseconds from the start of
+     * the process until then.
      */
     long awaitServing() {
         try {
@@ -200,15 +203,16 @@ final class ProcessMember {
     }
 
     /**
-     * Waits like {@link #awaitServing}; how long it took since {@code healedNanos}, or since its node had started if
-     * that was later: how fast a process starts on a busy machine does not count. In ns, negative if it served before.
+     * Waits like {@link #awaitServing}, and returns the nanoseconds since {@code healedNanos}, or since the node
+     * started if that was later. This excludes the startup time of a process on a busy machine. The result is negative
+     * if the member was serving earlier.
      */
     long awaitRejoined(long healedNanos) {
         long servingNanos = startedNanos + awaitServing();
         return servingNanos - Math.max(healedNanos, nodeStartedNanos);
     }
 
-    /** What it is doing. */
+    /** Returns a thread dump of the process. */
     private String threads() {
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         try {
@@ -228,28 +232,26 @@ final class ProcessMember {
         }
     }
 
-    /**
-     * Asks it to say once more when it has written and read a key of every shard: {@link #awaitServing} waits for that.
-     */
+    /** Asks the member to write and read a key of every shard again. {@link #awaitServing} waits for the result. */
     void askServing() {
         serving = new CompletableFuture<>();
         say("serve");
     }
 
-    /** Waits until the process has ended by itself; its exit code. */
+    /** Waits until the process exits on its own, and returns the exit code. */
     int awaitExit() {
         int code = process.onExit().orTimeout(60, TimeUnit.SECONDS).join().exitValue();
         awaitReader();
         return code;
     }
 
-    /** Begins a load of registers through this member; see {@link ProcessNode}. */
+    /** Starts a register load through this member; see {@link ProcessNode}. */
     void startLoad(String writer, String keyPrefix, long seed, int clients, int keys) {
         say("load " + writer + " " + keyPrefix + " " + seed + " " + clients + " " + keys);
     }
 
     /**
-     * Ends the load; the future completes when the last operation has been told, or exceptionally if the process ends.
+     * Stops the load. The future completes when the last operation has been reported, and fails if the process exits.
      */
     CompletableFuture<Void> stopLoad() {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
@@ -270,41 +272,41 @@ final class ProcessMember {
                 in.flush();
             }
         } catch (IOException e) {
-            loadStopped.completeExceptionally(e); // it was killed meanwhile
+            loadStopped.completeExceptionally(e); // The process was killed concurrently.
             questions.values().forEach(question -> question.completeExceptionally(e));
         }
     }
 
-    /** Has it start a second node on its directory, which is refused. */
+    /** Makes the process try to start a second node on its directory, which must be refused. */
     void startAgain() {
         say("again");
     }
 
-    /** Ends it in good order, and waits for that. */
+    /** Stops the process gracefully and waits until it has exited. */
     void stop() throws IOException {
         process.getOutputStream().close();
         awaitEnd();
     }
 
-    /** SIGSTOP. */
+    /** Pauses the process with SIGSTOP. */
     void pause() {
         Signals.pause(process);
     }
 
-    /** SIGCONT. */
+    /** Resumes the process with SIGCONT. */
     void resume() {
         Signals.resume(process);
     }
 
     /**
-     * SIGKILL, without waiting. What it has said by then is still read, which {@link Process#destroyForcibly} would
-     * throw away.
+     * Sends SIGKILL without waiting. Output that the process has already written is still read, whereas
+     * {@link Process#destroyForcibly} would discard that output.
      */
     void kill() {
         process.toHandle().destroyForcibly();
     }
 
-    /** Waits until the process is gone and all that it said has been read. */
+    /** Waits until the process has exited and all its output has been read. */
     void awaitEnd() {
         process.onExit().orTimeout(30, TimeUnit.SECONDS).join();
         awaitReader();

@@ -8,9 +8,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Kills, pauses, continues and restarts the processes of a {@link ProcessCluster} at random moments, several at a time
- * too, so that at times no majority is left; and starts second nodes on the directories of those that run. Never sends
- * two members' disks away: what was synced stays.
+ * Kills, pauses, resumes and restarts the processes of a {@link ProcessCluster} at random times. Several processes can
+ * be affected together, so the cluster sometimes has no majority. This class also starts second nodes on the
+ * directories of running members. It never removes two members' disks, so synced data survives.
  */
 final class ProcessNemesis {
 
@@ -28,8 +28,8 @@ final class ProcessNemesis {
     }
 
     /**
-     * Does faults for about {@code nanos}, then lets all members run and waits until they serve; what was done, in
-     * words.
+     * Injects faults for about {@code nanos}, then brings all members back and waits until they serve requests. Returns
+     * a description of the faults.
      */
     String run(long nanos) {
         log.clear();
@@ -78,12 +78,15 @@ final class ProcessNemesis {
         }
     }
 
-    /** As by a supervisor that takes it for dead: in the member's process first, then in one of its own. */
+    /**
+     * Starts a second node on the member's directory, like a supervisor that wrongly considers the member dead. The
+     * first attempt runs in the member's process, and the second attempt in a new process.
+     */
     private void intrude(int member) {
         if (cluster.isRunning(member) && !cluster.isPaused(member)) {
             log.add("intrude on " + member);
-            // A member that is still starting may not have locked its directory yet, and would be the one to be
-            // refused.
+            // A member that is still starting may not have locked its directory yet, and would then be refused instead
+            // of the second node.
             cluster.awaitServing();
             cluster.member(member).startAgain();
             ProcessMember second = cluster.launch(member);
@@ -100,7 +103,7 @@ final class ProcessNemesis {
         }
     }
 
-    /** All go on; at times the next fault comes before they serve. */
+    /** Brings all members back. Sometimes the next fault starts before they serve requests. */
     private void repair() {
         for (int i = 0; i < cluster.size(); i++) {
             if (cluster.isPaused(i)) {
@@ -121,12 +124,12 @@ final class ProcessNemesis {
         LockSupport.parkNanos(random.nextInt(leastMillis, mostMillis) * 1_000_000L);
     }
 
-    /** How many processes were killed. */
+    /** Returns the number of processes killed. */
     int kills() {
         return kills;
     }
 
-    /** How many processes were paused. */
+    /** Returns the number of processes paused. */
     int pauses() {
         return pauses;
     }

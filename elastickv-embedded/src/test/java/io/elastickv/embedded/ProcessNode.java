@@ -29,23 +29,35 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node in a process of its own, for tests that kill it. Arguments are {@code name=value}: {@code name}, {@code host},
- * {@code port}, {@code seeds} or {@code join} or {@code dns} with {@code founder}, {@code secret}, {@code memoryLimit},
- * {@code directory}, {@code replaceAfterMillis}, {@code shards}, {@code storage}, {@code durability}, {@code leases};
- * {@code checkpointBytes} makes checkpoints and the log's files small, so that there are many of them; {@code crashes}
- * lets it answer what {@link ProcessCrashes} says, on {@code ask NUMBER COMMAND}, with {@code answer NUMBER TEXT};
- * {@code ask NUMBER burst PREFIX COUNT BYTES} is answered with the fates of a {@link ValueBurst} through the node.
+ * Runs a node in a separate process, so that a test can kill it.
  *
- * <p>Says {@code serving} when it has written and read a key of every shard, and again on {@code serve}; begins a
- * {@link RegisterLoad} through itself on {@code load WRITER PREFIX SEED CLIENTS KEYS}, of which it tells every
- * operation as {@link HistoryLines} do, and ends it on {@code stop}, which it answers with {@code stopped}; starts a
- * second node on its directory on {@code again}, which must be refused. Ends in good order when its standard input
- * does, and with a message and exit code 3 if it cannot start.
+ * <p>Arguments have the form {@code name=value}. The names are {@code name}, {@code host}, {@code port},
+ * {@code secret}, {@code memoryLimit}, {@code directory}, {@code replaceAfterMillis}, {@code shards}, {@code storage},
+ * {@code durability} and {@code leases}, and one of {@code seeds}, {@code join}, or {@code dns} with {@code founder}.
+ * {@code checkpointBytes} makes checkpoints frequent and log files small. {@code crashes} enables the commands of
+ * {@link ProcessCrashes}.
+ *
+ * <p>The process prints {@code serving} when it has written and read a key of every shard. It reads these commands from
+ * standard input:
+ *
+ * <ul>
+ *   <li>{@code serve} repeats that check and prints {@code serving} again.
+ *   <li>{@code load WRITER PREFIX SEED CLIENTS KEYS} starts a {@link RegisterLoad} through this node, and prints every
+ *       operation in the format of {@link HistoryLines}.
+ *   <li>{@code stop} stops the load and prints {@code stopped}.
+ *   <li>{@code again} tries to start a second node on the same directory, which must be refused.
+ *   <li>{@code ask NUMBER COMMAND} executes a command of {@link ProcessCrashes} and prints {@code answer NUMBER TEXT}.
+ *   <li>{@code ask NUMBER burst PREFIX COUNT BYTES} runs a {@link ValueBurst} through this node and replies with the
+ *       outcomes.
+ * </ul>
+ *
+ * <p>The process stops gracefully when its standard input is closed. If the node cannot start, the process prints a
+ * message and exits with code 3.
  */
 public final class ProcessNode {
 
     private static final Duration LOAD_TIMEOUT = Duration.ofMillis(1_500);
-    /** Serving again takes no longer than a few elections. */
+    /** Serving again should take no longer than a few elections. */
     private static final long SLOW_MILLIS = 5_000;
 
     private final ElastickvNode node;
@@ -67,7 +79,7 @@ public final class ProcessNode {
             int equals = arg.indexOf('=');
             settings.put(arg.substring(0, equals), arg.substring(equals + 1));
         }
-        // How much of the state was read, and how long that took.
+        // Logs how much state was loaded and how long the loading took.
         ((Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.node.replica.ShardFactory"))
                 .setLevel(Level.DEBUG);
         long beganNanos = System.nanoTime();
@@ -90,7 +102,7 @@ public final class ProcessNode {
             ProcessNode process = new ProcessNode(node, settings, crashes);
             process.tellServing(beganNanos);
             BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-            // Until the end of the input, which comes at the latest with the end of the test.
+            // Reads until standard input is closed, which happens at the latest when the test ends.
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 process.obey(line.split(" "));
             }
@@ -138,7 +150,7 @@ public final class ProcessNode {
         waiting.start();
     }
 
-    /** A key of each shard: none may be left out of "serves". */
+    /** Writes and reads a key of every shard, because the node counts as serving only if all shards work. */
     private void awaitServing(long beganNanos) {
         try {
             node.awaitReady(Duration.ofMinutes(2));
@@ -176,7 +188,7 @@ public final class ProcessNode {
         }
     }
 
-    /** One whose slot the shard had when it was looked at: it may be merged into another one at any time. */
+    /** Returns a key whose slot the shard owned when {@code shard} was read. The shard may be merged at any time. */
     private static Bytes keyOf(ShardInfo shard) {
         for (int i = 0; ; i++) {
             Bytes key = Bytes.utf8("serving-" + i);
@@ -257,7 +269,7 @@ public final class ProcessNode {
         }
     }
 
-    /** By name, as the method may be one of a later version. */
+    /** Calls the method by reflection, because the method may exist only in a later version. */
     private String call(String method, Bytes key) {
         try {
             return String.valueOf(KeyValueStore.class

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Whole processes stopped with SIGSTOP and continued with SIGCONT: what a long collection of garbage, a virtual machine
- * that is moved, or a laptop that sleeps do. The paused member believes that no time has passed.
+ * Tests processes that are paused with SIGSTOP and resumed with SIGCONT. This simulates a long garbage collection, a
+ * virtual machine migration or a sleeping laptop. The paused member is unaware of the pause.
  */
 @Tag("extended")
 final class ProcessPauseIT {
@@ -29,7 +29,10 @@ final class ProcessPauseIT {
         LockSupport.parkNanos(millis * 1_000_000);
     }
 
-    /** With {@code leases} it has one when it is paused, and nothing but the clock tells it that it is over. */
+    /**
+     * With {@code leases}, the leader holds a leader lease when it is paused, and only its clock shows that the leader
+     * lease has expired.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aPausedLeaderIsReplacedAndAnswersNothingStaleWhenItGoesOn(boolean leases, @TempDir Path directory) {
@@ -58,7 +61,7 @@ final class ProcessPauseIT {
                 assertThat(leader).isNotEqualTo(old);
                 hold(Math.max(0, 3_000 - (System.nanoTime() - start) / 1_000_000));
                 cluster.resume(paused);
-                // Its own threads ask it from the first moment on; what they see is in the history.
+                // The resumed member's own threads query it immediately, and the history records their results.
                 assertThat(store.get(key).map(v -> v.value().toUtf8())).contains("" + round);
                 hold(1_500);
                 histories.endAndCheck(old + " paused for 3 s, " + leader + " led after " + tookMillis + " ms");
@@ -71,8 +74,8 @@ final class ProcessPauseIT {
     }
 
     /**
-     * One is paused, another killed: nothing can be served, nothing may be lost, and it goes on when the paused one
-     * does.
+     * One member is paused and another is killed. The cluster is unavailable, but must lose no data and must recover
+     * when the paused member resumes.
      */
     @Test
     void aPauseAndAKillTogetherOnlyDelay(@TempDir Path directory) {
@@ -94,7 +97,7 @@ final class ProcessPauseIT {
                 cluster.start(killed);
                 cluster.awaitServing();
                 histories.join(killed);
-                // Killed while it is paused.
+                // Kills the member while it is paused.
                 cluster.pause(killed);
                 hold(200);
                 cluster.kill(killed);

@@ -5,7 +5,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.awaitility.Awaitility;
 
-/** Waits for a load to get on, however fast the machine is. */
+/** Waits for a load to make progress, independently of the machine's speed. */
 final class Progress {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -13,9 +13,10 @@ final class Progress {
     private Progress() {}
 
     /**
-     * Waits until {@code count} has grown by {@code more}, or the load has {@code failed}, which its end will tell.
+     * Waits until {@code count} has grown by {@code more}, or until the load has {@code failed}. The load reports a
+     * failure when it is stopped.
      *
-     * @return how long that took
+     * @return the time waited
      */
     static Duration await(String what, LongSupplier count, long more, BooleanSupplier failed) {
         long start = System.nanoTime();

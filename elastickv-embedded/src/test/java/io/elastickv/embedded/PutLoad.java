@@ -20,14 +20,14 @@ import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 
 /**
- * Puts keys that nobody else writes, each once, many at a time, and knows which puts were acknowledged. Also fills a
- * store with entries whose values follow from their numbers, and checks them.
+ * Concurrently puts keys that no other writer uses, each key once, and records which puts were acknowledged. Static
+ * methods also fill a store with entries whose values are derived from their numbers, and check those entries.
  */
 final class PutLoad implements AutoCloseable {
 
     private static final int VALUE_BYTES = 100;
     private static final int CHECKS_AT_A_TIME = 1_024;
-    /** One of so many stays when the others are deleted. */
+    /** One in this many verified keys is kept when the others are deleted. */
     private static final int STAYING = 16;
 
     private static final int FILL_BATCH = 200;
@@ -54,12 +54,12 @@ final class PutLoad implements AutoCloseable {
         return Bytes.utf8("put-" + number);
     }
 
-    /** The key of a filled entry. */
+    /** Returns the key of the entry that {@link #fill} writes for this number. */
     static Bytes entry(int number) {
         return Bytes.utf8("entry-" + number);
     }
 
-    /** A value that follows from a number. */
+    /** Returns a value that is derived from the number. */
     static Bytes value(int number) {
         byte[] bytes = new byte[VALUE_BYTES];
         long state = number * 0x9e3779b97f4a7c15L + 1;
@@ -82,11 +82,11 @@ final class PutLoad implements AutoCloseable {
                     }
                 } else if (!(cause(failure) instanceof ElastickvException)) {
                     unexpected.compareAndSet(null, failure);
-                } // else refused or unknown: it may be there or not
+                } // Otherwise, the put was rejected or its outcome is unknown, so the key may or may not exist.
                 permits.release();
             });
         }
-        permits.acquireUninterruptibly(outstanding); // the last one has ended
+        permits.acquireUninterruptibly(outstanding); // Waits until the last put has completed.
     }
 
     private static <T> void whenEnded(CompletableFuture<T> future, BiConsumer<? super T, ? super Throwable> then) {
@@ -102,14 +102,14 @@ final class PutLoad implements AutoCloseable {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
-    /** How many puts were acknowledged. */
+    /** Returns the number of acknowledged puts. */
     int acknowledged() {
         synchronized (acknowledged) {
             return deleted + acknowledged.cardinality();
         }
     }
 
-    /** Checks that every put that was acknowledged since the last call is there; goes on putting meanwhile. */
+    /** Checks that every put acknowledged since the last call is readable. The load continues during the check. */
     void verifyNew() {
         BitSet due;
         synchronized (acknowledged) {
@@ -117,11 +117,11 @@ final class PutLoad implements AutoCloseable {
         }
         due.clear(0, verified);
         check(store, due, PutLoad::key);
-        // A put of a lower number may be acknowledged later: only what lies behind the window is done with.
+        // Puts can be acknowledged out of order, so only the numbers below the window of in-flight puts are final.
         verified = Math.max(verified, due.length() - outstanding);
     }
 
-    /** Deletes most of what {@link #verifyNew} is done with, so that a long test does not get slower and slower. */
+    /** Deletes most keys that {@link #verifyNew} has verified, so that a long test does not slow down. */
     void deleteMostOfVerified() {
         BitSet done;
         synchronized (acknowledged) {
@@ -135,13 +135,13 @@ final class PutLoad implements AutoCloseable {
         Semaphore permits = new Semaphore(CHECKS_AT_A_TIME);
         for (int i = done.nextSetBit(0); i >= 0; i = done.nextSetBit(i + 1)) {
             permits.acquireUninterruptibly();
-            // One that is refused leaves a key behind that nobody looks for.
+            // A rejected delete is harmless, because the key is never checked again.
             whenEnded(store.async().delete(key(i)), (existed, failure) -> permits.release());
         }
         permits.acquireUninterruptibly(CHECKS_AT_A_TIME);
     }
 
-    /** Ends the load and checks that every acknowledged put is there, but for those deleted. */
+    /** Stops the load and checks that every acknowledged put is readable, except for the deleted keys. */
     void stopAndVerify() {
         close();
         assertThat(unexpected.get()).isNull();
@@ -182,7 +182,7 @@ final class PutLoad implements AutoCloseable {
         }
     }
 
-    /** Checks that the filled entries with these numbers are there, as they were written. */
+    /** Checks that the entries with these numbers still have the values that {@link #fill} wrote. */
     static void checkEntries(KeyValueStore store, BitSet numbers) {
         check(store, numbers, PutLoad::entry);
     }

@@ -34,7 +34,7 @@ class QuietStartIT {
         try (LocalCluster cluster = LocalCluster.builder().nodes(nodes).startAndAwaitReady()) {
             cluster.store(0).put(Bytes.utf8("key"), Bytes.utf8("value"));
             synchronized (log) {
-                // On a busy machine a node may be late, which the others are right to say.
+                // On a busy machine, a node may start late, and the other nodes correctly log that.
                 assertThat(log.list)
                         .filteredOn(event -> event.getLevel() == Level.INFO)
                         .map(ILoggingEvent::getFormattedMessage)

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The snippet that every reader tries first compiles as it stands, and runs without flags. */
+/** Tests that the README's first code snippet compiles unchanged and runs without JVM flags. */
 @Timeout(120)
 class ReadmeTest {
 
@@ -53,7 +53,10 @@ class ReadmeTest {
         return matcher.group(1);
     }
 
-    /** The flags that the section on them names; those for newer JVMs only where they are understood. */
+    /**
+     * Returns the flags listed in the section "JVM flags". Flags for newer JVMs are included only if this JVM supports
+     * them.
+     */
     private static List<String> flags() throws IOException {
         String page = page("docs/embedding.md");
         int start = page.indexOf("## JVM flags");
@@ -91,7 +94,7 @@ class ReadmeTest {
     }
 
     private static String classPath() {
-        // Surefire may put the real one aside, behind a jar that only refers to it.
+        // Surefire may replace the real class path with a JAR whose manifest only refers to the real class path.
         return System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
     }
 

@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Clients that read, write, compare-and-set and delete a few keys through all running members, each thread through one
- * as long as it runs, and write down what they see.
+ * Runs clients that read, write, compare-and-set and delete a few keys through all running members, and records the
+ * history. Each thread uses one member for as long as that member runs.
  */
 final class RegisterLoad implements AutoCloseable {
 
@@ -41,10 +41,10 @@ final class RegisterLoad implements AutoCloseable {
     }
 
     /**
-     * A load beside others on the same keys.
+     * Creates a load that can share its keys with other loads.
      *
-     * @param writer in all values that it writes; must be another for each load
-     * @param keyPrefix what the keys begin with
+     * @param writer a string included in every written value; must be unique to this load
+     * @param keyPrefix the prefix of the keys
      */
     RegisterLoad(
             Supplier<List<ElastickvNode>> nodes,
@@ -84,7 +84,7 @@ final class RegisterLoad implements AutoCloseable {
             KeyValueStore store = running.get(number % running.size()).store().withTimeout(timeout);
             String key = keyPrefix + random.nextInt(keys);
             Bytes name = Bytes.utf8(key);
-            String text = writer + number + "." + i; // never written twice, so a read tells which write it saw
+            String text = writer + number + "." + i; // Values are unique, so a read identifies the write it saw.
             Bytes value = Bytes.utf8(text);
             int dice = random.nextInt(100);
             HistoryRecorder.Call call = null;
@@ -101,7 +101,7 @@ final class RegisterLoad implements AutoCloseable {
                     store.put(name, value);
                     call.done();
                 } else if (dice < 95) {
-                    // By value and by version means the same here, since no value comes twice.
+                    // Comparing by value is equivalent to comparing by version here, because all values are unique.
                     String expected = last == null ? null : last.value().toUtf8();
                     call = client.cas(lastKey.isEmpty() ? key : lastKey, expected, text);
                     Bytes target = Bytes.utf8(lastKey.isEmpty() ? key : lastKey);
@@ -130,7 +130,7 @@ final class RegisterLoad implements AutoCloseable {
         }
     }
 
-    /** Waits until {@code more} operations have had their result from now on. */
+    /** Waits until {@code more} additional operations have returned a result. */
     void awaitProgress(long more) {
         Progress.await("answered operations", answered::get, more, () -> !unexpected.isEmpty());
     }
@@ -139,7 +139,7 @@ final class RegisterLoad implements AutoCloseable {
         return Duration.ofNanos(longestNanos.get());
     }
 
-    /** Ends the load; what it has seen. */
+    /** Stops the load and returns its history. */
     List<Operation> stop() {
         close();
         if (!unexpected.isEmpty()) {

@@ -17,7 +17,9 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The cluster asks the application for nodes when it has much to do, and lets them go when it has not. */
+/**
+ * Tests that the cluster requests more nodes from the application under high load, and releases nodes under low load.
+ */
 final class ScalingIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -37,9 +37,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Locks, elections, watches, functions and transactions, while five processes are partitioned, killed and paused, their
- * shards split, merge and move, and the nodes that call are cut off in the middle of their work.
- * {@code -Delastickv.chaos.seconds} and {@code .seed} are as for {@link PartitionIT}.
+ * Tests locks, elections, watches, functions and transactions while five processes are partitioned, killed and paused.
+ * Meanwhile, shards split, merge and move, and the calling nodes are cut off in the middle of operations.
+ * {@code -Delastickv.chaos.seconds} and {@code -Delastickv.chaos.seed} work as in {@link PartitionIT}.
  */
 @Tag("netns")
 final class ServicesChaosIT {
@@ -99,7 +99,10 @@ final class ServicesChaosIT {
         }
     }
 
-    /** So that merges go in several pieces, with locks, intents and histories on both sides meanwhile. */
+    /**
+     * Adds enough data that a merge takes several chunks, so that both shards hold locks, intents and watch histories
+     * during the merge.
+     */
     private static void addBallast(ElastickvNode node) {
         Bytes value = Bytes.copyOf(new byte[20_000]);
         node.map("ballast", Codecs.int64(), Codecs.bytes())

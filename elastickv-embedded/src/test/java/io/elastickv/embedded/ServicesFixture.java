@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** A cluster of three and a storage-less node, which the tests of one class share. */
+/** Provides a cluster of three members and one node without storage, shared by the tests of one class. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ServicesFixture {
@@ -53,14 +53,14 @@ abstract class ServicesFixture {
         return through.map(name, Codecs.utf8(), Codecs.int64());
     }
 
-    /** Splits the key's slot off, and merges it back. */
+    /** Splits the key's shard at the key's slot, and merges the two shards again. */
     void splitAndMergeAt(Bytes key) {
         int shard = cluster.shardOf(key);
         node.admin().splitShard(shard, KeySlot.of(key), PATIENCE);
         node.admin().mergeShards(shard, PATIENCE);
     }
 
-    /** Runs it so often through each node, all nodes at the same time. */
+    /** Runs the action {@code times} times on each node. The nodes run concurrently. */
     void onAllNodes(int times, Consumer<ElastickvNode> action) {
         Stream.concat(cluster.running().stream(), Stream.of(client))
                 .map(through -> inThread(() -> {

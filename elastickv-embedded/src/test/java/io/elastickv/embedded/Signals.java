@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/** Stops processes for a while. */
+/** Pauses and resumes processes with signals. */
 public final class Signals {
 
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -19,8 +19,8 @@ public final class Signals {
     private Signals() {}
 
     /**
-     * SIGSTOP. Back once none of its threads runs: the signal is sent before they have all seen it, and what is said to
-     * the process meanwhile may still be answered.
+     * Sends SIGSTOP and waits until all threads of the process have stopped. The wait is needed because signal delivery
+     * is asynchronous, so the process could otherwise still answer a request.
      */
     public static void pause(Process process) {
         send("-STOP", process);
@@ -31,7 +31,7 @@ public final class Signals {
                 .until(() -> standsStill(process.pid()));
     }
 
-    /** SIGCONT. */
+    /** Resumes the process with SIGCONT. */
     public static void resume(Process process) {
         send("-CONT", process);
     }
@@ -44,12 +44,13 @@ public final class Signals {
         for (Path thread : threads) {
             try {
                 String stat = Files.readString(thread.resolve("stat"));
-                // See proc(5): the state follows the name, which is in parentheses and may have any in it.
+                // See proc(5). The state follows the name, which is enclosed in parentheses and may itself contain
+                // parentheses.
                 if (stat.charAt(stat.lastIndexOf(')') + 2) != 'T') {
                     return false;
                 }
             } catch (NoSuchFileException e) {
-                // It has ended.
+                // The thread has exited.
             }
         }
         return true;

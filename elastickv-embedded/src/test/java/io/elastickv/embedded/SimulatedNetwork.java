@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * What of the network between the nodes of a {@link LocalCluster} works. What is cut vanishes without an error, as on a
- * network that drops packets. Thread-safe.
+ * Controls which links between the nodes of a {@link LocalCluster} work. Messages on a cut link are dropped without an
+ * error, as on a network that loses packets. This class is thread-safe.
  */
 final class SimulatedNetwork implements LinkFilter {
 
@@ -39,7 +39,7 @@ final class SimulatedNetwork implements LinkFilter {
         return !dead.contains(source) && !dead.contains(target) && !cut.contains(new Direction(source, target));
     }
 
-    /** Only nodes of the same group hear each other; replaces all earlier cuts. */
+    /** Allows messages only between nodes of the same group. Replaces all earlier cuts. */
     synchronized void partition(List<Set<String>> groups) {
         Set<Direction> cuts = new HashSet<>();
         for (Set<String> one : groups) {
@@ -52,25 +52,25 @@ final class SimulatedNetwork implements LinkFilter {
         replace(cuts);
     }
 
-    /** Nothing gets from one node to the other any more; the way back stays as it is. */
+    /** Drops all messages from one node to another. The opposite direction is unchanged. */
     synchronized void cutOneWay(String from, String to) {
         Set<Direction> cuts = new HashSet<>(cut);
         cuts.add(new Direction(from, to));
         replace(cuts);
     }
 
-    /** Everything passes again, but to and from the dead. */
+    /** Restores all links, except the links of killed nodes. */
     synchronized void heal() {
         replace(Set.of());
     }
 
-    /** A node's process has ended: nobody hears of it. */
+    /** Simulates the end of a node's process by dropping all of the node's messages. */
     synchronized void kill(String node) {
         dead.add(node);
         replace(cut);
     }
 
-    /** A node's process starts anew. */
+    /** Simulates the restart of a killed node's process. */
     synchronized void revive(String node) {
         dead.remove(node);
         replace(cut);

@@ -26,8 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * More large values at once than the heap of a node can hold: each is written or refused, and every node lives and
- * serves afterwards.
+ * Tests concurrent writes of more large values than a node's heap can hold. Each value must be written or rejected, and
+ * every node must still serve requests afterwards.
  */
 @Tag("slow")
 @Timeout(180)
@@ -109,7 +109,7 @@ class SmallHeapIT {
         }
     }
 
-    /** Everybody serves, and what was acknowledged is there, and what was refused is not. */
+    /** Checks that all nodes serve requests, that acknowledged values exist, and that rejected values do not exist. */
     private static void check(ProcessCluster cluster, String prefix, String fates) {
         System.out.println("values written (w), refused (r), unknown (u): " + fates);
         cluster.awaitServingAgain();

@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Registers that are read and written through one node while a test disturbs the others, none of which a caller may
- * notice.
+ * Reads and writes registers through one node while a test disrupts the other nodes. No disruption may be visible to
+ * the callers.
  */
 final class SteadyLoad implements AutoCloseable {
     private final RegisterLoad load;
@@ -23,7 +23,7 @@ final class SteadyLoad implements AutoCloseable {
         load.awaitProgress(100);
     }
 
-    /** No call has failed, and the history is linearizable. */
+    /** Stops the load, and checks that no operation failed and that the history is linearizable. */
     void stopAndCheck(String during) {
         awaitProgress();
         List<Operation> history = load.stop();

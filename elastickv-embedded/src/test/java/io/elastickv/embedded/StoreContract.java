@@ -52,7 +52,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** What the operations promise, each through several nodes of a healthy cluster. */
+/** Tests the contract of each store operation through several nodes of a healthy cluster. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class StoreContract {
 
@@ -198,7 +198,7 @@ abstract class StoreContract {
         assertInvalid(Reason.NOT_AN_INTEGER, () -> two.increment(key, 1));
     }
 
-    /** What a rate limiter needs: a counter that was made anew because its key had expired expires again. */
+    /** A counter that is recreated after its key expired must expire again. Rate limiters depend on this behavior. */
     @Test
     void aCounterGetsItsExpiryWhenItIsMade() {
         Bytes key = b("limit");
@@ -486,7 +486,7 @@ abstract class StoreContract {
                 ScanCursor cursor = ScanCursor.START;
                 int page = 0;
                 do {
-                    // Another node for each page: a cursor is understood everywhere.
+                    // Requests each page from a different node, because a cursor is valid on every node.
                     ScanPage next = cluster.store(page++ % 3).scan(cursor, 100);
                     seen.addAll(next.keys());
                     cursor = next.next();
@@ -513,7 +513,7 @@ abstract class StoreContract {
         for (int round = 0; round < 50; round++) {
             String value = "w" + round;
             one.put(key, b(value));
-            // Nothing is older than zero: as good as linearizable.
+            // A staleness bound of zero is equivalent to a linearizable read.
             assertThat(text(cluster.store(round % 3).get(key, ReadConsistency.boundedStale(Duration.ZERO))))
                     .isEqualTo(value);
         }
@@ -552,7 +552,7 @@ abstract class StoreContract {
         for (int i = 0; i < 64; i++) {
             KeyValueStore store = cluster.store(i % 3);
             nested.add(store.async().get(b("k")).thenApply(first -> {
-                // A blocking call inside a callback: would hang a loop, or a pool of few threads.
+                // A blocking call in a callback would deadlock if the callback ran on an event loop or in a small pool.
                 assertThat(text(store.get(b("k")))).isEqualTo("v");
                 return Thread.currentThread().getName();
             }));

@@ -50,8 +50,8 @@ final class TlsIT {
                 certify(i, after);
                 load.awaitProgress();
             }
-            // It knows only the new authority: the others have to have reloaded both their certificates and their
-            // trust.
+            // The restarted node trusts only the new certificate authority, so the other nodes must have reloaded both
+            // their certificates and their trust stores.
             cluster.stop(1);
             ElastickvNode back = cluster.restart(1);
             back.awaitReady(PATIENCE);
@@ -94,7 +94,7 @@ final class TlsIT {
                         .storage(StorageEngine.HEAP)
                         .sharedSecret(secret)
                         .start();
-                // Of two nodes the one with the lower address makes the event loops' connection.
+                // Of two nodes, the node with the lower address opens the event-loop connection.
                 ElastickvNode client = Elastickv.builder()
                         .name("client")
                         .storageless()

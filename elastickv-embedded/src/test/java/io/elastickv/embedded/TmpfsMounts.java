@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assumptions;
 
-/** Small file systems in memory, which only root may mount: the test is skipped for others, and says so. */
+/**
+ * Mounts small in-memory file systems. Only root may mount them, so the test is skipped with a message for other users.
+ */
 final class TmpfsMounts implements AutoCloseable {
 
     private final String test;
@@ -21,7 +23,7 @@ final class TmpfsMounts implements AutoCloseable {
     }
 
     /**
-     * Mounts a new file system at {@code path}, which is made; {@code options} as of mount(8), such as
+     * Creates {@code path} and mounts a new file system there. The {@code options} are those of mount(8), such as
      * {@code size=14m}.
      */
     void mount(Path path, String options) {
@@ -36,7 +38,7 @@ final class TmpfsMounts implements AutoCloseable {
         }
     }
 
-    /** Changes the options of what is mounted at {@code path}. */
+    /** Changes the options of the file system mounted at {@code path}. */
     void remount(Path path, String options) {
         run("mount", "-o", "remount," + options, path.toString());
     }

@@ -20,9 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * How long a shard takes no write when its leader is killed, cut off from everybody, or paused: from the fault to the
- * acknowledgement of a write that was called after it, seen by a client that nothing was done to. Five processes in
- * network namespaces, the default settings. {@code -Delastickv.rounds} says how often.
+ * Measures how long a shard accepts no writes after its leader is killed, isolated or paused. An unaffected client
+ * measures the time from the fault until a write that started after the fault is acknowledged. Five processes run in
+ * network namespaces with the default settings. {@code -Delastickv.rounds} sets the number of repetitions.
  */
 @Tag("netns")
 @Tag("soak")
@@ -59,10 +59,10 @@ final class UnavailabilityIT {
         network.set(cuts);
     }
 
-    /** Rounds of a fault on one cluster. */
+    /** Injects a fault repeatedly into one cluster. */
     private record Run(ProcessCluster cluster, int rounds) {
 
-        /** The median of the times that the fault cost. */
+        /** Returns the median time for which the fault blocked writes. */
         Duration median(String name, IntConsumer fault, IntConsumer repair) {
             KeyValueStore store = cluster.client().store().withTimeout(Duration.ofSeconds(20));
             List<Long> millis = new ArrayList<>();

@@ -10,16 +10,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/** Large values written all at once, and what became of each: one letter a value. */
+/** Writes many large values concurrently, and reports the outcome of each write as one character. */
 final class ValueBurst {
 
-    /** It was acknowledged. */
+    /** The write was acknowledged. */
     static final char WRITTEN = 'w';
-    /** It was refused: it must have no effect. */
+    /** The write was rejected, and must have had no effect. */
     static final char REFUSED = 'r';
-    /** It may have been written. */
+    /** The write may or may not have been applied. */
     static final char UNKNOWN = 'u';
-    /** What no caller should see. */
+    /** The write failed in a way that a caller should never see. */
     static final char WRONG = '!';
 
     private ValueBurst() {}

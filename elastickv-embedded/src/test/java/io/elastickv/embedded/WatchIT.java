@@ -38,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class WatchIT extends ServicesFixture {
-    /** Asks for each event when the test does. */
+    /** A subscriber that requests an event only when the test asks for the event. */
     private static final class Reader<K, V> implements Flow.Subscriber<Change<K, V>>, AutoCloseable {
         final BlockingQueue<Change<K, V>> changes = new LinkedBlockingQueue<>();
         final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
@@ -154,7 +154,10 @@ final class WatchIT extends ServicesFixture {
         }
     }
 
-    /** On the shard of the tag a. Less than a minute, or the nodes would not believe it at first. */
+    /**
+     * Advances the time on the shard of the hash tag {@code a}. The step must be less than a minute, because the nodes
+     * do not immediately trust a larger clock jump.
+     */
     private void letTimePass(Duration time) {
         Bytes timer = b("{a}timer");
         node.store().put(timer, timer, PutOptions.defaults().expireAfter(time));
@@ -198,7 +201,7 @@ final class WatchIT extends ServicesFixture {
         Map<Long, Long> mirror = new HashMap<>();
         try (var reader = new Reader<>(map.watch().withState())) {
             assertThat(reader.next().kind()).isEqualTo(Change.Kind.RESET);
-            // One write for each four events: 25 MiB in a shard that keeps 16.
+            // Performs one write for every four events, which adds 25 MiB to a shard that retains 16 MiB of history.
             int events = 0;
             for (var change = reader.next(); change.kind() != Change.Kind.SYNCED; change = reader.next()) {
                 assertThat(change.kind()).isEqualTo(Change.Kind.PUT);

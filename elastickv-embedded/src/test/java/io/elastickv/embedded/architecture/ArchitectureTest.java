@@ -32,14 +32,16 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Who may know whom: the design's list of packages, each of which uses only those below it. */
+/**
+ * Checks the dependencies between packages. The packages form layers, and each layer may use only the layers below it.
+ */
 final class ArchitectureTest {
 
     private static final String BASE = "io.elastickv.embedded";
     private static final String INTERNAL = BASE + ".internal.";
     private static final String API = "io.elastickv.api";
 
-    /** From top to bottom. */
+    /** The layers, from top to bottom. */
     private static final List<String> LAYERS = List.of(
             "node",
             "node.placement",
@@ -84,11 +86,13 @@ final class ArchitectureTest {
     @BeforeAll
     static void read() {
         classes = new ClassFileImporter().importUrls(List.of(homeOf(Bytes.class), homeOf(Elastickv.class)));
-        // Rules about nothing are always kept.
+        // Guards against an empty import, for which every rule would pass.
         assertThat(classes.size()).isGreaterThan(100);
     }
 
-    /** Where a class comes from: the module's own classes, without its tests. */
+    /**
+     * Returns the location from which a class was loaded. Used to import this module's main classes without its tests.
+     */
     private static URL homeOf(Class<?> type) {
         return type.getProtectionDomain().getCodeSource().getLocation();
     }
@@ -147,7 +151,7 @@ final class ArchitectureTest {
 
     @Test
     void onlyTheUpperLayersKnowTheTransport() {
-        // Consensus, state machine and storage do without a network.
+        // Consensus, the state machine and storage must not depend on the network.
         for (String layer : LAYERS.subList(LAYERS.indexOf("shard"), LAYERS.size())) {
             check(noClasses().that(in(layer)).should().dependOnClassesThat(in(TRANSPORT)));
         }
@@ -169,8 +173,8 @@ final class ArchitectureTest {
     }
 
     /**
-     * Newer JVMs refuse it without a flag, and a node with heap storage needs no flags. Those queues have twins that do
-     * without.
+     * The default JCTools queues use {@code Unsafe}, which newer JVMs refuse without a flag, and a node with heap
+     * storage must run without flags. Each of those queues has a variant that does not use {@code Unsafe}.
      */
     @Test
     void noQueueNeedsUnsafe() {
@@ -245,7 +249,7 @@ final class ArchitectureTest {
                                     "java.nio",
                                     "java.nio.charset",
                                     "org.jspecify.annotations")
-                            // Plain values, which plans speak of.
+                            // Plans may refer to these simple value types.
                             .or(DescribedPredicate.describe(
                                     "values of the API",
                                     type -> layer.equals("placement.plan")

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The bugs that the Jepsen tests plant are patches of this module's sources, which must not outgrow them unnoticed. */
+/** Checks that the patches with which the Jepsen tests inject bugs still apply to this module's sources. */
 final class JepsenBugsTest {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -38,7 +38,7 @@ final class JepsenBugsTest {
         }
     }
 
-    /** What git prints, which is nothing if a patch applies. */
+    /** Runs git and returns its output. The output is empty if a patch applies. */
     private static String outputOf(String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of("git"));
         command.addAll(List.of(arguments));

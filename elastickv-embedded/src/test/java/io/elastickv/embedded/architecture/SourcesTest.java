@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the formatter cannot see to, in all modules. */
+/** Checks source code rules that the formatter cannot enforce, in all modules. */
 final class SourcesTest {
 
     private static final int MAX_CLASSES = 25;

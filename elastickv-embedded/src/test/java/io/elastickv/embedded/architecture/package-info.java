@@ -1,4 +1,4 @@
-/** The walls between the packages. */
+/** Tests that enforce the boundaries between packages. */
 @NullMarked
 package io.elastickv.embedded.architecture;
 

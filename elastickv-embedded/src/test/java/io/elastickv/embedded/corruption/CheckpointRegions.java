@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The regions of the files of one replica's checkpoints, by docs/formats.md, and of which checkpoint each is. */
+/**
+ * Divides the checkpoint files of one replica into regions, following docs/formats.md, and labels each region with its
+ * checkpoint.
+ */
 final class CheckpointRegions {
 
     private static final int FILE_HEADER_BYTES = 48;
@@ -36,7 +39,8 @@ final class CheckpointRegions {
             for (String name : all.manifest(age + ", manifest", manifests.get(i))) {
                 Path file = directory.resolve(name);
                 if (seen.add(name) && Files.exists(file)) {
-                    // One that both use belongs to the newest: damage to it hits both.
+                    // A file that both checkpoints share is attributed to the newest checkpoint. Corrupting the file
+                    // affects both.
                     all.file(age + (name.endsWith(".sessions") ? ", sessions" : ", bucket"), file);
                 }
             }
@@ -50,7 +54,7 @@ final class CheckpointRegions {
         }
     }
 
-    /** Adds a manifest's regions; the names of the files that it lists. */
+    /** Adds the regions of a manifest, and returns the names of the files that the manifest lists. */
     private List<String> manifest(String kind, Path file) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
         add(kind, "magic", file, 0, 8);

@@ -10,16 +10,16 @@ import java.util.Arrays;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Damage done to one file, which can be undone. */
+/** A corruption of one file that can be undone. */
 public final class Damage {
 
-    /** What is done. */
+    /** The kind of corruption. */
     public enum Kind {
-        /** One byte of a region gets another value. */
+        /** One byte of a region is changed. */
         FLIP,
-        /** The file ends within a region. */
+        /** The file is truncated within a region. */
         CUT,
-        /** The file is gone. */
+        /** The file is deleted. */
         MISSING
     }
 
@@ -37,7 +37,7 @@ public final class Damage {
         this.after = after;
     }
 
-    /** Does damage at a random place in {@code region}. */
+    /** Corrupts the file at a random position in {@code region}. */
     public static Damage inflict(FileRegion region, Kind kind, RandomGenerator random) throws IOException {
         byte[] before = Files.readAllBytes(region.file());
         long offset = region.offset() + (region.length() == 0 ? 0 : random.nextLong(region.length()));
@@ -59,14 +59,14 @@ public final class Damage {
         return new Damage(region, kind, offset, before, after);
     }
 
-    /** Makes the file what it was before. */
+    /** Restores the original file. */
     public void undo() throws IOException {
         Files.write(region.file(), before);
     }
 
     /**
-     * Undoes it in a checkpoint's file if nobody else has: a node leaves damaged ones lie until they are replaced, and
-     * the next damage shall be the only one. The node must be down.
+     * Restores the original file if it belongs to a checkpoint and is still corrupt. A node keeps corrupt checkpoint
+     * files until they are replaced, but the next corruption must be the only one. The node must be stopped.
      */
     public void undoInCheckpoint() throws IOException {
         boolean checkpoint = region.kind().contains("checkpoint");
@@ -76,17 +76,17 @@ public final class Damage {
         }
     }
 
-    /** What was done. */
+    /** Returns the kind of corruption. */
     public Kind kind() {
         return kind;
     }
 
-    /** Where. */
+    /** Returns the corrupted region. */
     public FileRegion region() {
         return region;
     }
 
-    /** The damaged file. */
+    /** Returns the corrupted file. */
     public Path file() {
         return region.file();
     }

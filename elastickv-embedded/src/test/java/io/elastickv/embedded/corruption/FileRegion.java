@@ -3,17 +3,17 @@ package io.elastickv.embedded.corruption;
 import java.nio.file.Path;
 
 /**
- * Bytes of a file that mean one thing.
+ * A range of bytes in a file that has a single meaning, such as a header field.
  *
- * @param kind what kind of file it is
- * @param region what the bytes mean
+ * @param kind the type of the file
+ * @param region the meaning of the bytes
  * @param file the file
- * @param offset where they begin
- * @param length how many there are; may be 0 for a file without content
+ * @param offset the position of the first byte
+ * @param length the number of bytes; may be 0 for an empty file
  */
 public record FileRegion(String kind, String region, Path file, long offset, long length) {
 
-    /** Kind and region, for tables. */
+    /** Returns the file type and the region, as shown in the outcome table. */
     public String name() {
         return kind + ": " + region;
     }

@@ -7,12 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** All regions of all files in a node's directory. */
+/** Divides all files in a node's directory into regions. */
 public final class NodeFileRegions {
 
     private NodeFileRegions() {}
 
-    /** Reads them; nothing may be writing to the directory. */
+    /** Returns the regions of all files in the directory. No process may be writing to the directory. */
     public static List<FileRegion> of(Path directory) throws IOException {
         List<FileRegion> regions = new ArrayList<>();
         List<Path> files;
@@ -55,7 +55,7 @@ public final class NodeFileRegions {
             regions.addAll(SegmentRegions.of(kind, segments.get(i)));
         }
         for (Path other : others) {
-            // Segments kept to be used again, under names of their own.
+            // Segments that are kept for reuse have different file names.
             regions.add(new FileRegion("spare segment", "all", other, 0, Math.min(Files.size(other), 1 << 16)));
         }
         return regions;

@@ -5,21 +5,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Counts what damage led to, by kind of file and region. */
+/** Counts the outcomes of corruptions by file type and region. */
 public final class OutcomeTable {
 
-    /** What a damage led to; anything else fails the test. */
+    /** The acceptable outcomes of a corruption. Any other outcome fails the test. */
     public enum Outcome {
-        /** The node serves, and neither said nor did anything about it. */
+        /** The node serves requests, and neither reported nor repaired the corruption. */
         NO_EFFECT("no effect"),
-        /**
-         * The node said what is damaged, and has its content from another copy of its own: an older checkpoint and the
-         * log.
-         */
+        /** The node reported the corruption and recovered from its own older checkpoint and log. */
         REPAIRED_ALONE("repaired alone"),
-        /** The node said what is damaged or missing, and got it from the other members. */
+        /** The node reported the corrupt or missing data and fetched the data from the other members. */
         REPAIRED_FROM_PEERS("repaired from peers"),
-        /** The node did not start; the message names the file and says what to do. */
+        /** The node refused to start, with a message that names the file and the remedy. */
         REFUSED("refused");
 
         private final String text;
@@ -31,7 +28,7 @@ public final class OutcomeTable {
 
     private final Map<String, Map<Outcome, Integer>> rows = new TreeMap<>();
 
-    /** Counts one. */
+    /** Records the outcome of one corruption. */
     public void add(Damage damage, Outcome outcome) {
         String what = damage.kind() == Damage.Kind.FLIP
                 ? damage.region().name()
@@ -39,7 +36,7 @@ public final class OutcomeTable {
         rows.computeIfAbsent(what, any -> new EnumMap<>(Outcome.class)).merge(outcome, 1, Integer::sum);
     }
 
-    /** How many there were of one outcome. */
+    /** Returns how many corruptions had the given outcome. */
     public int count(Outcome outcome) {
         return rows.values().stream()
                 .mapToInt(row -> row.getOrDefault(outcome, 0))

@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The regions of a segment of the write-ahead log, by docs/formats.md. Stops where no frame begins. */
+/**
+ * Divides a segment of the write-ahead log into regions, following docs/formats.md. Parsing stops at the first position
+ * at which no frame begins.
+ */
 final class SegmentRegions {
 
     private static final int HEADER_BYTES = 4096;
@@ -57,12 +60,12 @@ final class SegmentRegions {
             frame(at, end, (isFrame(end) ? "" : "last ") + (bytes.getInt(at + 32) == 0 ? "mark" : "frame"));
             at = end;
         }
-        // Or what the segment had in an earlier life.
+        // These bytes are zeros, or old data from an earlier use of the segment file.
         add("behind the last frame", at, Math.min(bytes.limit() - at, ZEROS_LOOKED_AT));
         return regions;
     }
 
-    /** By the fields that make it a frame of this segment and place. */
+    /** Returns whether the header fields at {@code at} identify a frame of this segment at this position. */
     private boolean isFrame(int at) {
         return at + FRAME_HEADER_BYTES <= bytes.limit()
                 && bytes.getInt(at) == FRAME_MAGIC

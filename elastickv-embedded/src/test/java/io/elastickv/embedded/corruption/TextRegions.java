@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The regions of the text files in a node's directory: a first line that names the format, then {@code name=value}
- * lines.
+ * Divides the text files in a node's directory into regions. The first line of such a file names the format, and the
+ * other lines have the form {@code name=value}.
  */
 final class TextRegions {
 

@@ -1,3 +1,3 @@
-/** Damage to a member's files, region by region. */
+/** Tools for corrupting a member's files one region at a time. */
 @org.jspecify.annotations.NullMarked
 package io.elastickv.embedded.corruption;

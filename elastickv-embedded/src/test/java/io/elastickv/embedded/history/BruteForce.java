@@ -4,7 +4,10 @@ import io.elastickv.embedded.history.Operation.Kind;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Linearizability by its definition: tries every order. For histories of a few operations on one register. */
+/**
+ * Checks linearizability directly from its definition by trying every order. Suitable only for histories of a few
+ * operations on one register.
+ */
 final class BruteForce {
 
     private final List<Operation> operations;
@@ -20,7 +23,10 @@ final class BruteForce {
         return new BruteForce(relevant).extend(0, null);
     }
 
-    /** Whether those not in {@code taken} can follow on a register that holds {@code content}. */
+    /**
+     * Returns whether the operations that are not in {@code taken} can be linearized on a register that holds
+     * {@code content}.
+     */
     private boolean extend(int taken, @Nullable String content) {
         boolean complete = true;
         for (int i = 0; i < operations.size(); i++) {
@@ -29,7 +35,7 @@ final class BruteForce {
             }
         }
         if (complete) {
-            return true; // the rest is unknown and may never have taken effect
+            return true; // The remaining operations have unknown outcomes and may never have taken effect.
         }
         for (int i = 0; i < operations.size(); i++) {
             Operation operation = operations.get(i);
@@ -53,7 +59,7 @@ final class BruteForce {
         return true;
     }
 
-    // The semantics of a register once more, in other words than those of the checker.
+    // Implements the register's semantics again, independently of the checker.
 
     private static boolean explains(Operation operation, @Nullable String content) {
         if (operation.isUnknown()) {

@@ -10,9 +10,10 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a history as EDN, one map per line, in the form of Jepsen's histories: an {@code :invoke} and an {@code :ok},
- * {@code :fail} or {@code :info} per operation, ordered by time. A compare-and-set has {@code [expected new]} as its
- * value and is a {@code :fail} when it was refused, with {@code :error :mismatch}; an absent key is {@code nil}.
+ * Writes a history in Jepsen's EDN format, with one map per line, ordered by time. Each operation produces an
+ * {@code :invoke} line and an {@code :ok}, {@code :fail} or {@code :info} line. The value of a compare-and-set is
+ * {@code [expected new]}. A compare-and-set that did not match is a {@code :fail} with {@code :error :mismatch}. An
+ * absent key is {@code nil}.
  */
 public final class EdnWriter {
 
@@ -20,7 +21,7 @@ public final class EdnWriter {
 
     private EdnWriter() {}
 
-    /** Writes all of {@code history}. */
+    /** Writes the whole history to {@code out}. */
     public static void write(Collection<Operation> history, Appendable out) {
         long origin = history.stream().mapToLong(Operation::invokedNanos).min().orElse(0);
         List<Line> lines = new ArrayList<>();

@@ -9,10 +9,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Operations as lines of text, to get them out of processes that may end at any moment: an operation is told when it
- * begins, as one of unknown outcome, and again when it has ended. What is read back can be put together with the
- * histories of other processes on the same machine: {@link System#nanoTime()} is the same clock for all of them on
- * Linux.
+ * Encodes operations as text lines, to collect histories from processes that may be killed at any time. Each operation
+ * is written twice: with an unknown outcome when it starts, and with its result when it ends. The histories of several
+ * processes on one machine can be merged, because on Linux all processes share the clock of {@link System#nanoTime()}.
  */
 public final class HistoryLines {
 
@@ -22,7 +21,10 @@ public final class HistoryLines {
     private final Map<String, Operation> operations = new HashMap<>();
     private final Map<String, Integer> processes = new HashMap<>();
 
-    /** A journal that hands each line, without an end of line, to {@code out}, before the operation is begun. */
+    /**
+     * Returns a journal that passes each line, without a line separator, to {@code out}. An operation's first line is
+     * passed before the operation starts.
+     */
     public static HistoryRecorder.Journal writer(Consumer<String> out) {
         return (number, operation) -> out.accept(line(number, operation));
     }
@@ -54,20 +56,20 @@ public final class HistoryLines {
         return text.equals(NOTHING) ? null : text;
     }
 
-    /** Whether a line is of a history. */
+    /** Returns whether the line is a history line. */
     public static boolean isHistory(String line) {
         return line.startsWith(START);
     }
 
     /**
-     * Takes a line.
+     * Parses one history line and records its operation.
      *
-     * @param source names who wrote it: numbers of operations and processes count within a source
+     * @param source identifies the writer of the line; operation and process numbers are unique only within one source
      */
     public synchronized void read(String source, String line) {
         String[] fields = line.substring(START.length()).split(" ", -1);
         if (fields.length != 10) {
-            return; // torn when its process was killed
+            return; // The line was truncated because its process was killed.
         }
         Integer process = processes.computeIfAbsent(source + "/" + fields[1], any -> processes.size());
         Operation operation = new Operation(
@@ -83,7 +85,7 @@ public final class HistoryLines {
         operations.put(source + "/" + fields[0], operation);
     }
 
-    /** All operations that were read since the last call of this method. */
+    /** Removes and returns all operations that were read since the last call of this method. */
     public synchronized List<Operation> take() {
         List<Operation> taken = new ArrayList<>(operations.values());
         operations.clear();

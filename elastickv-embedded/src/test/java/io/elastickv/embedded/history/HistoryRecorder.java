@@ -11,17 +11,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes down what clients do. Each client is one thread, or one at a time; the recorder is thread-safe. Times are
- * {@link System#nanoTime()}: taken before an operation is handed on and after its result is there, so they never make
- * an operation shorter than it was.
+ * Records the operations of clients. The recorder is thread-safe, but each client must be used by one thread at a time.
+ * Timestamps come from {@link System#nanoTime()}. They are taken before an operation is submitted and after its result
+ * arrives, so the recorded interval always contains the real operation.
  */
 public final class HistoryRecorder {
 
-    /** Told of each operation when it begins, as one of unknown outcome, and when it has ended. Thread-safe. */
+    /**
+     * Receives each operation twice: with an unknown outcome when it starts, and again when it ends. Must be
+     * thread-safe.
+     */
     @FunctionalInterface
     public interface Journal {
 
-        /** Operation {@code number} of this recorder has begun or ended. */
+        /** Called when operation {@code number} of this recorder starts or ends. */
         void tell(long number, Operation operation);
     }
 
@@ -30,22 +33,22 @@ public final class HistoryRecorder {
     private final AtomicLong nextNumber = new AtomicLong();
     private final @Nullable Journal journal;
 
-    /** A recorder that keeps the operations for {@link #history()}. */
+    /** Creates a recorder that stores the operations for {@link #history()}. */
     public HistoryRecorder() {
         this.journal = null;
     }
 
-    /** A recorder that keeps nothing, but tells {@code journal}. */
+    /** Creates a recorder that passes the operations to {@code journal} instead of storing them. */
     public HistoryRecorder(Journal journal) {
         this.journal = journal;
     }
 
-    /** A client with a process number of its own. */
+    /** Returns a new client with its own process number. */
     public Client client() {
         return new Client();
     }
 
-    /** All operations so far; those still under way count as unknown. */
+    /** Returns all operations so far. Operations that are still in flight have an unknown outcome. */
     public List<Operation> history() {
         List<Operation> history = new ArrayList<>();
         for (Call call : calls) {
@@ -54,29 +57,29 @@ public final class HistoryRecorder {
         return history;
     }
 
-    /** Begins operations, one after the other. */
+    /** A client that performs one operation at a time. */
     public final class Client {
 
         private int process = nextProcess.getAndIncrement();
 
         private Client() {}
 
-        /** Begins a read. */
+        /** Records the start of a read. */
         public Call read(String key) {
             return begin(Kind.READ, key, null, null);
         }
 
-        /** Begins a write. */
+        /** Records the start of a write. */
         public Call write(String key, String value) {
             return begin(Kind.WRITE, key, null, value);
         }
 
-        /** Begins a compare-and-set; {@code expected} is null for "does not exist". */
+        /** Records the start of a compare-and-set. A null {@code expected} means that the key must not exist. */
         public Call cas(String key, @Nullable String expected, String value) {
             return begin(Kind.CAS, key, expected, value);
         }
 
-        /** Begins a delete. */
+        /** Records the start of a delete. */
         public Call delete(String key) {
             return begin(Kind.DELETE, key, null, null);
         }
@@ -92,7 +95,7 @@ public final class HistoryRecorder {
         }
     }
 
-    /** An operation under way; ends once. */
+    /** An operation in flight. Its outcome is recorded only once. */
     public final class Call {
 
         private final Client client;
@@ -115,27 +118,27 @@ public final class HistoryRecorder {
             this.value = value;
         }
 
-        /** A read returned this. */
+        /** Records that a read returned {@code seen}. */
         public void saw(@Nullable String seen) {
             end(seen, null, Outcome.OK);
         }
 
-        /** A write returned. */
+        /** Records that a write succeeded. */
         public void done() {
             end(value, null, Outcome.OK);
         }
 
-        /** A compare-and-set returned whether it wrote, or a delete whether the key existed. */
+        /** Records whether a compare-and-set wrote its value, or whether a deleted key existed. */
         public void done(boolean answer) {
             end(value, answer, Outcome.OK);
         }
 
-        /** It had no effect and never will. */
+        /** Records that the operation had no effect and never will. */
         public void notApplied() {
             end(value, null, Outcome.NOT_APPLIED);
         }
 
-        /** Nobody knows. As in Jepsen, the client goes on under another process number. */
+        /** Records that the outcome is unknown. As in Jepsen, the client continues with a new process number. */
         public void unknown() {
             end(value, null, Outcome.UNKNOWN);
             client.process = nextProcess.getAndIncrement();

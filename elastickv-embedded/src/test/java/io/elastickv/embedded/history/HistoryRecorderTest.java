@@ -25,7 +25,8 @@ final class HistoryRecorderTest {
     }
 
     /**
-     * Four threads on one atomic reference; with {@code stale}, each reads what it read or wrote itself some time ago.
+     * Runs four threads on one atomic reference and returns the history. With {@code stale}, a read returns a value
+     * that the same thread read or wrote earlier.
      */
     private static List<Operation> run(boolean stale) throws InterruptedException {
         AtomicReference<String> register = new AtomicReference<>();

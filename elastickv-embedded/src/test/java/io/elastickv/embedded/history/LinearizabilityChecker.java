@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a history of register operations is linearizable (Herlihy and Wing 1990). Registers are independent,
- * so each key is decided by itself (locality); the search is Wing and Gong's (1993) in Lowe's just-in-time form (2017),
- * see {@link Search}. Bounded in steps and time: what it can't decide within them is {@link Verdict.Answer#UNDECIDED},
- * never guessed.
+ * so each key is checked separately (the locality property). The search is the algorithm of Wing and Gong (1993) in
+ * Lowe's just-in-time form (2017); see {@link Search}. The number of steps and the time are limited. If a limit is
+ * reached, the checker returns {@link Verdict.Answer#UNDECIDED} instead of guessing.
  */
 public final class LinearizabilityChecker {
 
@@ -28,17 +28,17 @@ public final class LinearizabilityChecker {
     private final Duration maxTime;
     private final @Nullable String initial;
 
-    /** A checker with generous bounds; registers are absent at first. */
+    /** Creates a checker with generous limits, for registers that are initially absent. */
     public LinearizabilityChecker() {
         this(5_000_000, Duration.ofSeconds(60), null);
     }
 
     /**
-     * A checker with bounds.
+     * Creates a checker with the given limits.
      *
-     * @param maxStepsPerKey how many configurations of one key are looked at
-     * @param maxTime how long a whole check may take
-     * @param initial what every register holds at first
+     * @param maxStepsPerKey the maximum number of configurations examined per key
+     * @param maxTime the maximum duration of a whole check
+     * @param initial the initial value of every register
      */
     public LinearizabilityChecker(long maxStepsPerKey, Duration maxTime, @Nullable String initial) {
         this.maxStepsPerKey = maxStepsPerKey;
@@ -46,7 +46,7 @@ public final class LinearizabilityChecker {
         this.initial = initial;
     }
 
-    /** Decides. A violation in any key outweighs an undecided key. */
+    /** Checks the history. A violation on any key takes precedence over an undecided key. */
     public Verdict check(Collection<Operation> history) {
         Map<String, List<Operation>> byKey = new LinkedHashMap<>();
         for (Operation operation : history) {
@@ -82,13 +82,13 @@ public final class LinearizabilityChecker {
     }
 
     private Verdict violation(String key, List<Operation> operations, Operation stuck) {
-        // Nothing that was invoked after the return that cannot be explained can explain it.
+        // Operations that were invoked after the unexplained operation returned cannot explain its result.
         List<Operation> prefix = new ArrayList<>();
         for (Operation operation : operations) {
             if (operation.invokedNanos() <= stuck.returnedNanos()
                     && operation.outcome() != Operation.Outcome.NOT_APPLIED) {
                 boolean later = operation.isOk() && operation.returnedNanos() > stuck.returnedNanos();
-                // A read that returned later says nothing about what came before.
+                // A read that returned later does not constrain the earlier operations.
                 if (!later || operation.kind() != Kind.READ) {
                     prefix.add(operation);
                 }
@@ -120,8 +120,9 @@ public final class LinearizabilityChecker {
     }
 
     /**
-     * Leaves out whatever is not needed for the contradiction, in ever smaller pieces, but no write that a remaining
-     * operation refers to. Bounded: what it has not got to stays in.
+     * Shrinks a counterexample by removing ever smaller ranges of operations that the contradiction does not need.
+     * Keeps every write that a remaining operation refers to. Shrinking has a time limit, so the result may not be
+     * minimal.
      */
     private List<Operation> shrink(List<Operation> operations) {
         long deadlineNanos = System.nanoTime() + MAX_SHRINK_NANOS;
@@ -147,7 +148,10 @@ public final class LinearizabilityChecker {
         return few;
     }
 
-    /** A delete that tells whether the key existed forbids to leave out writes; often it need not have told. */
+    /**
+     * Drops the results of deletes where the contradiction does not need them. A delete that reports whether the key
+     * existed prevents the removal of writes.
+     */
     private List<Operation> withoutAnswersOfDeletes(List<Operation> operations, long deadlineNanos) {
         List<Operation> quiet = new ArrayList<>();
         for (Operation operation : operations) {
@@ -165,14 +169,17 @@ public final class LinearizabilityChecker {
         return search.run() == Verdict.Answer.NOT_LINEARIZABLE ? quiet : new ArrayList<>(operations);
     }
 
-    /** Without those from {@code from} to {@code to} that no remaining operation refers to. */
+    /**
+     * Returns the operations without those from {@code from} to {@code to}, but keeps any that a remaining operation
+     * refers to.
+     */
     private static List<Operation> without(List<Operation> operations, int from, int to) {
         List<Operation> kept = new ArrayList<>(operations.subList(0, from));
         kept.addAll(operations.subList(to, operations.size()));
         boolean anyWriteMatters = false;
         Set<String> seen = new HashSet<>();
         for (Operation operation : kept) {
-            // These depend on what the register did not hold, so any write may be why.
+            // These results depend on a value that the register did not hold, so any write may be the cause.
             anyWriteMatters |= isRefusal(operation) || (operation.kind() == Kind.DELETE && operation.answer() != null);
             if (operation.kind() == Kind.READ) {
                 seen.add(String.valueOf(operation.value()));
@@ -188,7 +195,7 @@ public final class LinearizabilityChecker {
                 Operation operation = rest.next();
                 boolean writes = operation.kind() != Kind.READ && !isRefusal(operation);
                 if (writes && (anyWriteMatters || seen.contains(String.valueOf(operation.value())))) {
-                    // What is kept may itself refer to another one.
+                    // A retained operation may itself refer to another write.
                     more |= operation.kind() == Kind.CAS && seen.add(String.valueOf(operation.expected()));
                     needed.add(operation);
                     rest.remove();

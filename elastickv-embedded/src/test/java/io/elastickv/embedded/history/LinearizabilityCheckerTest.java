@@ -34,7 +34,7 @@ final class LinearizabilityCheckerTest {
         return verdict;
     }
 
-    // ---- what must be accepted
+    // ---- histories that must be accepted
 
     @Test
     void acceptsTheEmptyHistory() {
@@ -97,7 +97,7 @@ final class LinearizabilityCheckerTest {
                 .matches(Verdict::isLinearizable);
     }
 
-    // ---- what must be rejected
+    // ---- histories that must be rejected
 
     @Test
     void rejectsAStaleRead() {
@@ -185,7 +185,7 @@ final class LinearizabilityCheckerTest {
                 .doesNotContain("later");
     }
 
-    /** Also those that only matter because of another one that is left out with them at first. */
+    /** The counterexample must also keep a write that is needed only by another operation in the same removed range. */
     @Test
     void keepsWhatTheCounterexampleRefersTo() {
         Verdict verdict = assertViolation(
@@ -236,12 +236,15 @@ final class LinearizabilityCheckerTest {
                 violations++;
             }
         }
-        // Both kinds must be there, or the comparison says nothing.
+        // The comparison is meaningful only if both verdicts occur often.
         assertThat(linearizable).isGreaterThan(3_000);
         assertThat(violations).isGreaterThan(3_000);
     }
 
-    /** Operations with overlapping times and results that often fit: few values, outcomes of all kinds. */
+    /**
+     * Returns random overlapping operations with all kinds of outcomes. Few values are used, so the results are often
+     * consistent.
+     */
     private static List<Operation> random(SplittableRandom random, int size) {
         String[] values = {"a", "b", "c"};
         List<Operation> history = new ArrayList<>();
@@ -267,7 +270,7 @@ final class LinearizabilityCheckerTest {
 
     @Test
     void decidesLongHistoriesWithManyUnknownWrites() {
-        // A register that really is one, with ten clients; every tenth write is unknown to its client.
+        // Simulates a correct register with ten clients. Every tenth write has an unknown outcome.
         SplittableRandom random = new SplittableRandom(42);
         List<Operation> history = new ArrayList<>();
         String content = null;

@@ -3,18 +3,19 @@ package io.elastickv.embedded.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One operation of one client on one register. A register holds a text, or null: the key does not exist.
+ * One operation of one client on one register. A register holds a string, or null if the key does not exist.
  *
- * @param process who did it; one process does one thing at a time
- * @param kind what was done
+ * @param process the client; a process performs one operation at a time
+ * @param kind the type of the operation
  * @param key the register
- * @param expected of a compare-and-set: what the register had to hold
- * @param value of a read: what was seen; of a write or compare-and-set: what was written
- * @param answer of a compare-and-set that returned: whether it wrote; of a delete that returned: whether the key
- *     existed, or null if the client was not told
- * @param outcome how it ended
- * @param invokedNanos when the client began it
- * @param returnedNanos when the client learned the outcome or gave up; {@link Long#MIN_VALUE} if it never did
+ * @param expected for a compare-and-set, the value that the register had to hold
+ * @param value for a read, the value returned; for a write or compare-and-set, the value to write
+ * @param answer for a completed compare-and-set, whether it wrote; for a completed delete, whether the key existed, or
+ *     null if the client did not receive that information
+ * @param outcome how the operation ended
+ * @param invokedNanos when the client started the operation
+ * @param returnedNanos when the client learned the outcome or stopped waiting; {@link Long#MIN_VALUE} if neither
+ *     happened
  */
 public record Operation(
         int process,
@@ -27,7 +28,7 @@ public record Operation(
         long invokedNanos,
         long returnedNanos) {
 
-    /** What an operation does. */
+    /** The type of an operation. */
     public enum Kind {
         READ,
         WRITE,
@@ -37,41 +38,44 @@ public record Operation(
 
     /** How an operation ended. */
     public enum Outcome {
-        /** It returned its result. */
+        /** The operation returned its result. */
         OK,
-        /** It had no effect, and never will. Jepsen's {@code :fail}. */
+        /** The operation had no effect and never will. Corresponds to Jepsen's {@code :fail}. */
         NOT_APPLIED,
-        /** It may take effect at any time after its invocation, once, or never. Jepsen's {@code :info}. */
+        /**
+         * The operation may take effect once, at any time after its invocation, or never. Corresponds to Jepsen's
+         * {@code :info}.
+         */
         UNKNOWN
     }
 
-    /** A read that returned {@code seen}. */
+    /** Creates a read that returned {@code seen}. */
     public static Operation read(int process, String key, @Nullable String seen, long from, long to) {
         return new Operation(process, Kind.READ, key, null, seen, null, Outcome.OK, from, to);
     }
 
-    /** A write that returned. */
+    /** Creates a successful write. */
     public static Operation write(int process, String key, String value, long from, long to) {
         return new Operation(process, Kind.WRITE, key, null, value, null, Outcome.OK, from, to);
     }
 
-    /** A compare-and-set that returned whether it wrote. */
+    /** Creates a completed compare-and-set. */
     public static Operation cas(
             int process, String key, @Nullable String expected, String value, boolean wrote, long from, long to) {
         return new Operation(process, Kind.CAS, key, expected, value, wrote, Outcome.OK, from, to);
     }
 
-    /** A delete that returned whether the key existed, or null if that was not told. */
+    /** Creates a completed delete. {@code existed} is null if the client did not learn whether the key existed. */
     public static Operation delete(int process, String key, @Nullable Boolean existed, long from, long to) {
         return new Operation(process, Kind.DELETE, key, null, null, existed, Outcome.OK, from, to);
     }
 
-    /** The same, but with an outcome that its client never learned. */
+    /** Returns a copy of this operation with an unknown outcome. */
     public Operation unknown() {
         return with(Outcome.UNKNOWN);
     }
 
-    /** The same, but refused. */
+    /** Returns a copy of this operation that was rejected. */
     public Operation notApplied() {
         return with(Outcome.NOT_APPLIED);
     }
@@ -89,7 +93,7 @@ public record Operation(
         return outcome == Outcome.UNKNOWN;
     }
 
-    /** In one line, times in microseconds since {@code originNanos}. */
+    /** Returns a one-line description, with times in microseconds since {@code originNanos}. */
     public String describe(long originNanos) {
         String what = switch (kind) {
             case READ -> "read -> " + (value == null ? "absent" : value);

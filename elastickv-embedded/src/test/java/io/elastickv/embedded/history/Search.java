@@ -15,25 +15,29 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides one register's history. Walks through its invocations and returns in the order of time and keeps every
- * configuration that the register may be in: what it holds, and which of the operations under way have already taken
- * effect. Nothing takes effect before it must (Lowe's just-in-time linearization, "Testing for linearizability", 2017,
- * section 4): when an operation returns, each configuration in which it has not taken effect is extended in all ways by
- * operations under way, up to and including it. Configurations are memoised, and pruned by two facts about registers:
+ * Decides whether the history of one register is linearizable.
+ *
+ * <p>The search processes invocations and returns in time order, and tracks every configuration that the register may
+ * be in. A configuration consists of the register's value and the set of in-flight operations that have already taken
+ * effect. Operations take effect as late as possible (Lowe's just-in-time linearization, "Testing for linearizability",
+ * 2017, section 4). When an operation returns, the search extends each configuration in which that operation has not
+ * taken effect. The extensions are all sequences of in-flight operations that end with the returning operation.
+ *
+ * <p>Configurations are memoized, and are pruned using two facts about registers:
  *
  * <ul>
- *   <li>an operation that can change nothing and that the present content explains may as well take effect now;
- *   <li>an operation with unknown outcome need never take effect, so of two configurations that differ only in these,
- *       the one that has used a subset of what the other has used can do all that the other can; and it need not take
- *       effect before some operation under way depends on it.
+ *   <li>An operation that changes nothing, and whose result matches the current value, can take effect immediately.
+ *   <li>An operation with an unknown outcome never has to take effect. If two configurations differ only in such
+ *       operations, the configuration that has used a subset of them can do everything that the other can. Such an
+ *       operation also does not have to take effect until an in-flight operation depends on it.
  * </ul>
  */
 final class Search {
 
-    /** A configuration. Bits are slots of operations under way. */
+    /** A possible state of the register. Each bit stands for the slot of an in-flight operation. */
     private record Configuration(@Nullable String content, BitSet returning, BitSet unknown) {}
 
-    /** What memoised configurations have in common. */
+    /** The key under which configurations are memoized. */
     private record Shape(@Nullable String content, BitSet returning) {}
 
     private record Event(long nanos, boolean isReturn, Operation operation, int number) {}
@@ -50,14 +54,14 @@ final class Search {
     private int[] lookers = {};
     private int[] movers = {};
 
-    /** The operation whose return nothing explains; null unless the answer was no. */
+    /** The operation whose result cannot be explained. Null unless the history is not linearizable. */
     @Nullable
     Operation stuck;
 
-    /** What the register may have held when the search got stuck. */
+    /** The values that the register may have held when the search got stuck. */
     List<@Nullable String> possibleContents = List.of();
 
-    /** The operations under way at that moment. */
+    /** The operations that were in flight when the search got stuck. */
     List<Operation> underWay = List.of();
 
     Search(List<Operation> operations, @Nullable String initial, long maxSteps, long deadlineNanos) {
@@ -81,7 +85,7 @@ final class Search {
             }
             number++;
         }
-        // What happens at the same instant counts as concurrent: invocations first.
+        // Events with the same timestamp count as concurrent, so invocations are sorted before returns.
         events.sort(Comparator.comparingLong(Event::nanos)
                 .thenComparing(Event::isReturn)
                 .thenComparingInt(Event::number));
@@ -111,7 +115,7 @@ final class Search {
         return Verdict.Answer.LINEARIZABLE;
     }
 
-    /** Without what had no effect and told nothing. */
+    /** Returns the operations, except those that had no effect and returned no result. */
     private List<Operation> relevant() {
         List<Operation> relevant = new ArrayList<>();
         for (Operation operation : operations) {
@@ -144,7 +148,8 @@ final class Search {
         choose();
         Memo seen = new Memo();
         Memo result = new Memo();
-        // Those that used the fewest unknown operations first: they make the others needless.
+        // Visits the configurations that have used the fewest unknown operations first, because they subsume the
+        // others.
         PriorityQueue<Configuration> open =
                 new PriorityQueue<>(Comparator.comparingInt(c -> c.unknown().cardinality()));
         ArrayDeque<Configuration> found = new ArrayDeque<>();
@@ -177,7 +182,7 @@ final class Search {
                 }
                 String after = contentAfter(operation, configuration.content);
                 if (operation.isUnknown() && !isOfUse(after, configuration)) {
-                    continue; // would only use it up
+                    continue; // Applying the operation would use it up without benefit.
                 }
                 BitSet ok = configuration.returning;
                 BitSet unknown = configuration.unknown;
@@ -197,7 +202,7 @@ final class Search {
         return new ArrayList<>(found);
     }
 
-    /** Finds, among the operations under way, those that depend on the content, and those that may change it. */
+    /** Finds the in-flight operations that depend on the register's value, and those that may change the value. */
     private void choose() {
         List<Integer> looking = new ArrayList<>();
         for (int slot = 0; slot < pending.size(); slot++) {
@@ -233,14 +238,17 @@ final class Search {
         };
     }
 
-    /** Whether a register that holds {@code content} is what {@code looker} needs. */
+    /** Returns whether {@code content} is the value that {@code looker} requires. */
     private static boolean fits(Operation looker, @Nullable String content) {
         return (looker.kind() == Kind.CAS && looker.answer() == null)
                 ? Objects.equals(looker.expected(), content)
                 : allowed(looker, content);
     }
 
-    /** Whether an operation under way needs the register to hold {@code content} and not what it holds now. */
+    /**
+     * Returns whether an in-flight operation requires the register to hold {@code content} instead of its current
+     * value.
+     */
     private boolean isOfUse(@Nullable String content, Configuration now) {
         for (int slot : lookers) {
             Operation looker = Objects.requireNonNull(pending.get(slot));
@@ -254,7 +262,7 @@ final class Search {
         return false;
     }
 
-    /** Lets take effect what cannot change anything and is explained by the present content. */
+    /** Applies the operations that change nothing and whose results match the current value. */
     private Configuration settle(Configuration configuration) {
         BitSet more = null;
         for (int slot : lookers) {
@@ -280,7 +288,7 @@ final class Search {
         };
     }
 
-    /** Whether the operation can have had its result on a register that holds {@code content}. */
+    /** Returns whether the operation's result is possible on a register that holds {@code content}. */
     static boolean allowed(Operation operation, @Nullable String content) {
         return switch (operation.kind()) {
             case READ -> Objects.equals(operation.value(), content);
@@ -291,7 +299,7 @@ final class Search {
         };
     }
 
-    /** What the register holds afterwards. */
+    /** Returns the register's value after the operation. */
     static @Nullable String contentAfter(Operation operation, @Nullable String content) {
         return switch (operation.kind()) {
             case READ -> content;
@@ -301,12 +309,12 @@ final class Search {
         };
     }
 
-    /** Configurations seen, without those that another makes needless. */
+    /** The visited configurations, excluding those that another configuration subsumes. */
     private static final class Memo {
 
         private final Map<Shape, List<long[]>> seen = new HashMap<>();
 
-        /** Whether the configuration is new. */
+        /** Adds the configuration, and returns whether it is new. */
         boolean add(Configuration configuration) {
             long[] used = configuration.unknown.toLongArray();
             List<long[]> known = seen.computeIfAbsent(

@@ -15,14 +15,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks strict serializability as Elle does, by a cycle among dependencies. A transaction writes its own number, and
- * only to keys that it has read; so the order of each key's versions is known.
+ * Checks strict serializability as Elle does, by searching for a cycle in the dependency graph. Each transaction writes
+ * its own number, and writes only to keys that it has read. The order of each key's versions is therefore known.
  */
 public final class SerializabilityChecker {
-    /** As the end of one whose outcome is unknown: it counts if another has read what it wrote. */
+    /**
+     * The end time of a transaction with an unknown outcome. Such a transaction counts as committed if another
+     * transaction has read one of its writes.
+     */
     public static final long UNKNOWN = Long.MAX_VALUE;
 
-    /** @param reads for each key the number of the transaction that had written it; 0 for none */
+    /**
+     * A recorded transaction.
+     *
+     * @param reads for each key read, the number of the transaction that wrote the value, or 0 if there was none
+     */
     public record Txn(long number, long beganNanos, long endedNanos, Map<String, Long> reads, Set<String> writes) {}
 
     private final Map<Object, List<Object>> successors = new HashMap<>();
@@ -30,7 +37,7 @@ public final class SerializabilityChecker {
 
     private SerializabilityChecker() {}
 
-    /** What is wrong; empty if nothing is. */
+    /** Checks the history and returns a description of the violation, if there is one. */
     public static Optional<String> check(Collection<Txn> history) {
         Map<Long, Txn> byNumber = history.stream().collect(Collectors.toMap(Txn::number, txn -> txn));
         Set<Txn> committed =
@@ -58,7 +65,9 @@ public final class SerializabilityChecker {
         return graph.findCycle();
     }
 
-    /** By way of a chain of moments, instead of an edge for each pair. */
+    /**
+     * Adds the real-time order through a chain of timestamp nodes, which avoids an edge for every pair of transactions.
+     */
     private void addRealTime(Set<Txn> committed) {
         TreeSet<Long> ends = committed.stream().map(Txn::endedNanos).collect(Collectors.toCollection(TreeSet::new));
         ends.forEach(end -> edge(ends.lower(end), end));
@@ -75,7 +84,7 @@ public final class SerializabilityChecker {
         }
     }
 
-    /** What a topological sort leaves is in a cycle or behind one. */
+    /** Searches for a cycle with a topological sort. The nodes that remain are in a cycle or reachable from a cycle. */
     private Optional<String> findCycle() {
         Queue<Object> free = new ArrayDeque<>(successors.keySet());
         free.removeIf(predecessors::containsKey);

@@ -3,12 +3,12 @@ package io.elastickv.embedded.history;
 import java.util.List;
 
 /**
- * What the checker says.
+ * The result of a linearizability check.
  *
  * @param answer the verdict
- * @param key the register at fault; empty if there is none
- * @param explanation for people: the counterexample, or why there is no verdict
- * @param counterexample the operations that cannot be explained together, as few as were found
+ * @param key the register whose check failed, or an empty string if there is none
+ * @param explanation a readable counterexample, or the reason why the history is undecided
+ * @param counterexample the smallest set of operations found that cannot be linearized together
  */
 public record Verdict(Answer answer, String key, String explanation, List<Operation> counterexample) {
 
@@ -16,13 +16,13 @@ public record Verdict(Answer answer, String key, String explanation, List<Operat
     public enum Answer {
         LINEARIZABLE,
         NOT_LINEARIZABLE,
-        /** The history is too tangled to be decided within the bounds. */
+        /** The history is too complex to be decided within the limits. */
         UNDECIDED
     }
 
     static final Verdict LINEARIZABLE = new Verdict(Answer.LINEARIZABLE, "", "linearizable", List.of());
 
-    /** Whether the history is linearizable, for certain. */
+    /** Returns whether the history was proven to be linearizable. */
     public boolean isLinearizable() {
         return answer == Answer.LINEARIZABLE;
     }

@@ -1,6 +1,6 @@
 /**
- * Records what clients of a key-value store did and saw, and decides whether it was linearizable. Knows nothing of this
- * library, so that what it says of it is worth something.
+ * Records the operations and results of a key-value store's clients, and checks the history for linearizability. This
+ * package does not depend on Elastickv, so its verdict is independent of the code under test.
  */
 @NullMarked
 package io.elastickv.embedded.history;

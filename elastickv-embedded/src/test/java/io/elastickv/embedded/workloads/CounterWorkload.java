@@ -14,7 +14,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Computations and functions compete for one counter: each that is acknowledged counts once, and none that is refused.
+ * Runs computations and functions that compete for one counter. Each acknowledged update must be applied exactly once,
+ * and a rejected update must not be applied.
  */
 public final class CounterWorkload extends Workload {
     private static final String KEY = "k";

@@ -12,7 +12,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Candidates stand, lead for a while, and resign. Each token has one leader, and no two lead at a time. */
+/**
+ * Runs candidates that enter an election, lead for a while, and resign. Each token must belong to one leader, and two
+ * candidates must never lead at the same time.
+ */
 public final class ElectionWorkload extends Workload {
     private final Tenures tenures = new Tenures();
     private final Set<Long> tokens = ConcurrentHashMap.newKeySet();

@@ -15,8 +15,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Holders read a counter and write it back with their fence, some after they have lost the lock or given it back. No
- * count may be given twice.
+ * Runs lock holders that read a counter and update it with a fenced write. Some holders write after they have lost or
+ * released the lock. No counter value may be issued twice.
  */
 public final class LockWorkload extends Workload {
     private final Tenures tenures = new Tenures();

@@ -18,9 +18,12 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/** Watchers begin with the state of a map that is being written: no key may be missing, go back or skip a write. */
+/**
+ * Starts watchers that first receive the state of a map while the map is being written. No key may be missing, revert
+ * to an older value, or skip a write.
+ */
 public final class MirrorWorkload extends Workload {
-    /** Enough for a state of several steps. */
+    /** Enough keys that the initial state is delivered in several steps. */
     private static final int KEYS = 3_000;
 
     private static final int HOT_KEYS = 30;
@@ -54,7 +57,7 @@ public final class MirrorWorkload extends Workload {
                 Long before = counts.put(change.key(), change.value());
                 expect(before == null || change.value() == before + 1, change.value() + " after " + before);
                 if (change.key() < HOT_KEYS) {
-                    LockSupport.parkNanos(5_000_000); // so that writes overtake the state
+                    LockSupport.parkNanos(5_000_000); // Lets writes overtake the delivery of the state.
                 }
             }
         };

@@ -9,14 +9,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** For each token, from when to when its holder was certain of it. Thread-safe. */
+/** Records, for each token, the interval in which its holder was certain to hold it. This class is thread-safe. */
 final class Tenures {
     private record Tenure(long token, long fromNanos, long untilNanos) {}
 
     private final Queue<Tenure> all = new ConcurrentLinkedQueue<>();
     private final AtomicInteger lost = new AtomicInteger();
 
-    /** Looks again and again whether it is held, for so long or until it is not. */
+    /** Polls {@code held} for {@code millis} milliseconds or until it returns false, and records the interval. */
     void hold(Fence fence, BooleanSupplier held, long millis) {
         long from = System.nanoTime();
         long until = from - 1;

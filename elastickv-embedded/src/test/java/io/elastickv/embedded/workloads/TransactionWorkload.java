@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Transactions on a few keys of different slots, between snapshots and plain conditional writes. Also what an aborted
- * attempt has read has to be of one moment.
+ * Runs transactions on a few keys in different slots, mixed with snapshot reads and plain conditional writes. Every
+ * attempt must read a consistent snapshot, even if the attempt later aborts.
  */
 public final class TransactionWorkload extends Workload {
     private static final int KEYS = 12;

@@ -19,15 +19,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Writers put and remove entries of a map; a watcher follows, and again and again goes on from its cursor on another
- * node.
+ * Runs writers that put and remove entries of a map, and a watcher that repeatedly resumes from its cursor on a
+ * different node.
  */
 public final class WatchWorkload extends Workload {
     private static final int KEYS = 64;
 
     private final AtomicLong values = new AtomicLong();
 
-    /** Events are named by the value that they write or remove, which is unique. */
+    /** Each event is identified by the unique value that it writes or removes. */
     private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
 
     private final Set<String> notApplied = ConcurrentHashMap.newKeySet();
@@ -61,7 +61,10 @@ public final class WatchWorkload extends Workload {
         }
     }
 
-    /** Ends after so many events, in the middle of what has arrived, or after a silence. */
+    /**
+     * Watches until {@code events} events have been processed, even if more have arrived, or until no event arrives for
+     * {@code silenceMillis}.
+     */
     private void follow(ElastickvNode node, int events, long silenceMillis) throws InterruptedException {
         restarts++;
         BlockingQueue<Change<Long, Long>> arrived = new LinkedBlockingQueue<>();

@@ -11,7 +11,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 
-/** Threads that use one service through any of some nodes while faults happen, and the check of what they have seen. */
+/**
+ * Runs threads that use one service through several nodes while faults are injected, and checks the threads' results.
+ */
 public abstract class Workload implements AutoCloseable {
     private final List<ElastickvNode> nodes;
     private final SplittableRandom seeds;
@@ -60,10 +62,10 @@ public abstract class Workload implements AutoCloseable {
         }
     }
 
-    /** Checks the history, with all faults healed; returns how many events it had. */
+    /** Checks the history and returns its number of events. Called after all faults have been repaired. */
     abstract long check(ElastickvNode node) throws Exception;
 
-    /** Ends the load, and returns the violations. */
+    /** Stops the load, checks the history, and returns the violations. */
     public final List<String> stopAndCheck() throws Exception {
         close();
         long events = check(nodes.get(0));
