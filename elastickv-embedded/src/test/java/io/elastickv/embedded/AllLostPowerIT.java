@@ -195,7 +195,10 @@ class AllLostPowerIT {
         Path from = cluster.directoryOf(i);
         Path to = disks.resolve(Integer.toString(i));
         try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.filter(which).toList()) {
+            // The node is running, so a temporary file may be renamed before it can be copied.
+            for (Path file : files.filter(which)
+                    .filter(each -> !each.toString().endsWith(".tmp"))
+                    .toList()) {
                 Path target = to.resolve(from.relativize(file));
                 if (Files.isDirectory(file)) {
                     Files.createDirectories(target);
