@@ -44,7 +44,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster as this node sees it. Thread-safe. */
+/** Implements {@link ClusterView} from this node's knowledge of the cluster. Thread-safe. */
 final class LocalClusterView implements ClusterView {
 
     private static final int MAX_ATTRIBUTE_LENGTH = 256;
@@ -66,8 +66,10 @@ final class LocalClusterView implements ClusterView {
     private final LocalClusterAdmin admin;
 
     /**
-     * @param failure why the node has stopped serving; null if it has not
-     * @param tellOthers has the other nodes told soon what is new here
+     * Creates the view.
+     *
+     * @param failure supplies the reason why the node has stopped serving, or null if it has not failed
+     * @param tellOthers schedules sending this node's status to its peers
      */
     LocalClusterView(
             NodeContext context,
@@ -167,7 +169,7 @@ final class LocalClusterView implements ClusterView {
                 if (answer != null) {
                     return answer;
                 }
-                problem = "node " + leader + " did not answer as its leader";
+                problem = "node " + leader + " did not answer as the shard's leader";
             }
             if (!Waiting.pause(10)) {
                 break;
@@ -180,7 +182,7 @@ final class LocalClusterView implements ClusterView {
     public Readiness readiness(String node, Duration timeout) {
         List<String> names = nodes().stream().map(NodeInfo::name).toList();
         if (!names.contains(node)) {
-            throw invalid("node = " + node + ": there is no such node, but " + names);
+            throw invalid("node = " + node + ": there is no such node; the known nodes are " + names);
         }
         boolean isSelf = node.equals(config.name());
         Readiness found = readiness.of(node, isSelf && config.storageless(), timeout);
@@ -247,14 +249,16 @@ final class LocalClusterView implements ClusterView {
         if (text == null || text.length() > MAX_ATTRIBUTE_LENGTH) {
             throw new InvalidRequestException(
                     InvalidRequestException.Reason.INVALID_ARGUMENT,
-                    field + " has " + (text == null ? "no" : text.length()) + " characters: must have at most "
-                            + MAX_ATTRIBUTE_LENGTH);
+                    text == null
+                            ? field + " must not be null"
+                            : field + " has " + text.length() + " characters: must have at most "
+                                    + MAX_ATTRIBUTE_LENGTH);
         }
     }
 
     @Override
     public ClusterListener.Registration subscribe(ClusterListener listener) {
-        // An object of its own for each subscription, so that closing one twice does not end another.
+        // Each subscription gets its own object, so that closing a subscription twice cannot remove another one.
         ClusterListener subscription = event -> listener.onEvent(event);
         add(subscription);
         return () -> events.remove(subscription);
@@ -264,7 +268,7 @@ final class LocalClusterView implements ClusterView {
         events.add(listener);
         String reason = failure.get();
         if (reason != null) {
-            // It would never hear of what it most needs to know.
+            // A listener that subscribes after the failure would otherwise miss this essential event.
             events.fireTo(listener, new ClusterEvent.NodeFailed(reason));
         }
     }
