@@ -21,6 +21,11 @@ public record Footprint(long entries, long dataBytes, long indexBytes) {
                 Math.max(indexBytes, other.indexBytes));
     }
 
+    /** Returns the sum of the two footprints. */
+    Footprint plus(Footprint other) {
+        return new Footprint(entries + other.entries, dataBytes + other.dataBytes, indexBytes + other.indexBytes);
+    }
+
     /** Returns the part of this footprint that exceeds {@code other}. */
     public Footprint beyond(Footprint other) {
         return new Footprint(

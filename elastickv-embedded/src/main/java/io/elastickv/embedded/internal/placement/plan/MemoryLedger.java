@@ -26,18 +26,23 @@ final class MemoryLedger {
     private final MemoryRoom[] rooms;
     private final Footprint[] footprints;
 
+    /** The data that each node has or is about to get. */
+    private final Footprint[] held;
+
     MemoryLedger(MemoryView view, NodeTable nodes, ShardTable shards) {
         this.nodes = nodes;
         this.shards = shards;
         this.reported = new MemoryView.Node[nodes.size];
         this.rooms = new MemoryRoom[nodes.size];
         this.footprints = new Footprint[shards.size];
+        this.held = new Footprint[nodes.size];
         for (int s = 0; s < shards.size; s++) {
             footprints[s] = view.footprints().getOrDefault(shards.state(s).id(), Footprint.NONE);
         }
         for (int n = 0; n < nodes.size; n++) {
             reported[n] = view.nodes().getOrDefault(nodes.name(n), UNREPORTED);
             rooms[n] = reported[n].room();
+            held[n] = Footprint.NONE;
             for (int i = 0; i < shards.countOn(n); i++) {
                 takeReplica(shards.on(n, i), n);
             }
@@ -46,6 +51,7 @@ final class MemoryLedger {
 
     /** Accounts for a replica on a node, unless the node's report already does. */
     void takeReplica(int shard, int node) {
+        held[node] = held[node].plus(footprints[shard]);
         if (!reported[node].counted().contains(shards.state(shard).id())) {
             rooms[node] = rooms[node].minus(footprints[shard]);
         }
@@ -63,6 +69,11 @@ final class MemoryLedger {
 
     boolean fits(int shard, int node, Margin margin) {
         return rooms[node].fits(footprints[shard], margin);
+    }
+
+    /** Returns whether the shard fits on the node and leaves the node room for new writes. */
+    boolean fitsAmply(int shard, int node) {
+        return rooms[node].fitsAmply(footprints[shard], held[node]);
     }
 
     /** Describes the shortage of a node on which the shard does not fit. */

@@ -26,10 +26,11 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     private static final long TRANSFER_DIVISOR = 32;
     private static final long MAX_TRANSFER_BYTES = 64 << 20;
 
+    /** The share of a node's capacity for data that optional moves leave free for new writes. */
+    private static final double SPARE_SHARE = 0.1;
+
     /** How close to its limit a new replica may bring a node. */
     public enum Margin {
-        /** For optional moves, which must leave the node room for new writes. */
-        AMPLE(0.1),
         /** For repairs and for moves that an operator asks for. */
         NONE(0),
         /**
@@ -65,13 +66,29 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
         }
 
         private boolean fits(long bytes, Margin margin) {
-            return freeBytes - withTransfer(bytes) >= margin.shareOfLimit * limitBytes;
+            return leaves(bytes, margin.shareOfLimit * limitBytes);
+        }
+
+        private boolean leaves(long bytes, double spareBytes) {
+            return freeBytes - withTransfer(bytes) >= spareBytes;
         }
     }
 
     /** Returns whether the node can receive a replica, including the temporary memory of the transfer. */
     public boolean fits(Footprint replica, Margin margin) {
         return heap.fits(heapBytes(replica), margin) && process.fits(processBytes(replica), margin);
+    }
+
+    /**
+     * Returns whether the node can receive a replica and still has room for new writes. The memory that the application
+     * uses is not part of the capacity for data, so a large application does not keep a small store from being moved.
+     *
+     * @param held the data of the replicas that the node already has
+     */
+    boolean fitsAmply(Footprint replica, Footprint held) {
+        long capacityBytes = Math.min(process.limitBytes, Math.max(0, process.freeBytes) + processBytes(held));
+        return heap.leaves(heapBytes(replica), SPARE_SHARE * heap.limitBytes)
+                && process.leaves(processBytes(replica), SPARE_SHARE * capacityBytes);
     }
 
     /** Returns the room that is left while the node receives a replica. */

@@ -95,7 +95,7 @@ final class Targets {
 
     /** Returns whether a node may be given a replica in an optional move, which must leave it memory to spare. */
     boolean fitsAmply(int shard, int node, long size) {
-        return fits(shard, node, size) && round.memory.fits(shard, node, Margin.AMPLE);
+        return fits(shard, node, size) && round.memory.fitsAmply(shard, node);
     }
 
     /**

@@ -27,6 +27,9 @@ class MemorySimulationTest {
         private final Deque<MemoryView> reports = new ArrayDeque<>();
         private final boolean offHeap;
 
+        /** The memory that the application uses on every node, in addition to the limit for data. */
+        long applicationBytes;
+
         Limited(long seed, int nodes, int zones, int shards, long spareBytes) {
             this.offHeap = seed % 2 == 0;
             this.cluster = PlannerSimulationTest.cluster(seed, nodes, zones, shards, SLOTS);
@@ -61,7 +64,7 @@ class MemorySimulationTest {
                         free -= shard.sizeBytes();
                     }
                 }
-                Pool pool = new Pool(free, limit);
+                Pool pool = new Pool(free, limit + applicationBytes);
                 nodes.put(
                         node,
                         new MemoryView.Node(
@@ -139,6 +142,23 @@ class MemorySimulationTest {
                 .filteredOn(Plan.NotDone::lacksMemory)
                 .singleElement()
                 .satisfies(left -> assertThat(left.count()).isEqualTo(3));
+    }
+
+    @Test
+    void aSmallStoreBesideALargeApplicationIsRebalanced() {
+        Limited limited = new Limited(2, 3, 1, 8, SHARD_BYTES);
+        limited.applicationBytes = 100 * SHARD_BYTES;
+        limited.add("new", "z0", 8 * SHARD_BYTES);
+        limited.steps(120);
+        assertThat(limited.used("new")).isPositive();
+    }
+
+    @Test
+    void rebalancingLeavesATenthOfTheCapacityForDataFree() {
+        MemoryRoom room = new MemoryRoom(true, Pool.UNLIMITED, new Pool(200, 10_000));
+        Footprint replica = new Footprint(0, 0, 50);
+        assertThat(room.fitsAmply(replica, new Footprint(0, 0, 700))).isTrue();
+        assertThat(room.fitsAmply(replica, new Footprint(0, 0, 900))).isFalse();
     }
 
     @Test
