@@ -1,11 +1,16 @@
 package io.elastickv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,7 +31,8 @@ final class DescriptorShortageIT {
     private static final String INCREMENT = "increment counter";
 
     /** Small log segments and frequent checkpoints, so that the node soon needs a new file. */
-    private static final Map<String, String> SETTINGS = Map.of("shards", "3", "checkpointBytes", "" + (1 << 20));
+    private static final Map<String, String> SETTINGS =
+            Map.of("shards", "3", "checkpointBytes", "" + (1 << 20), "loadClasses", "true");
 
     @TempDir
     Path directory;
@@ -78,7 +84,41 @@ final class DescriptorShortageIT {
         }
     }
 
-    /** Runs the code once, because loading a class from a directory needs a descriptor too. */
+    @Test
+    void theMemoryLimitHoldsWhileASplitWaitsForADescriptor() throws Exception {
+        Map<String, String> settings = Map.of("shards", "4", "memoryLimit", "" + (88L << 20), "loadClasses", "true");
+        try (ProcessCluster cluster = new ProcessCluster(directory, "256m", settings, 1)) {
+            KeyValueStore store = cluster.client().store().withTimeout(PATIENCE);
+            ClusterAdmin admin = cluster.client().admin();
+            ProcessMember member = cluster.member(0);
+            admin.setAutomation(Automation.REPAIRS, PATIENCE);
+            write(store);
+
+            limitDescriptors(member, 1);
+            try {
+                admin.splitShard(0, 2_000, Duration.ofSeconds(3));
+            } catch (UnavailableException e) {
+                // The split may or may not be reported as complete before the node has recorded its new replica.
+            }
+            // A wait for the replica list or for the version file blocks the node's control thread.
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(member.output()).contains(".tmp and refuses writes"));
+            assertFillsUp(store);
+        }
+    }
+
+    /** Writes up to twice the node's capacity, and expects a refusal because the node is full. */
+    private static void assertFillsUp(KeyValueStore store) {
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < 400; i++) {
+                        store.put(Bytes.utf8("filler" + i), Bytes.copyOf(new byte[100_000]));
+                    }
+                })
+                .isInstanceOf(OverloadedException.class)
+                .hasMessageContaining("is full");
+    }
+
+    /** Runs the code once, because loading a test class from a directory needs a descriptor too. */
     private void warmUp(KeyValueStore store, ProcessMember member) {
         for (int i = 0; i < 60; i++) {
             write(store);

@@ -82,6 +82,9 @@ public final class ProcessNode {
         // Logs how much state was loaded and how long the loading took.
         ((Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.node.replica.ShardFactory"))
                 .setLevel(Level.DEBUG);
+        if (settings.containsKey("loadClasses")) {
+            LibraryClasses.loadAll();
+        }
         long beganNanos = System.nanoTime();
         ElastickvNode started;
         ProcessCrashes crashes =

@@ -25,6 +25,7 @@ public final class WaitingFiles implements NodeFiles {
     private final String node;
     private final AtomicInteger waitingThreads = new AtomicInteger();
     private volatile boolean enabled;
+    private volatile Runnable shortageListener = () -> {};
 
     /** Wraps {@code files}. A shortage is reported as an error until {@link #setEnabled} is called. */
     public WaitingFiles(NodeFiles files, String node) {
@@ -37,6 +38,11 @@ public final class WaitingFiles implements NodeFiles {
     /** Turns waiting on or off. Turning it off releases the waiting threads with the original error. */
     public void setEnabled(boolean value) {
         enabled = value;
+    }
+
+    /** Sets the listener that the first waiting thread of each shortage calls. The listener must not block. */
+    public void onShortage(Runnable listener) {
+        shortageListener = listener;
     }
 
     @Override
@@ -75,6 +81,7 @@ public final class WaitingFiles implements NodeFiles {
                     node,
                     path,
                     FileErrors.DESCRIPTOR_ADVICE);
+            shortageListener.run();
         }
     }
 

@@ -262,7 +262,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         }
         enterCluster();
         abandonment.begin();
-        threads.every(STATUS_MILLIS, this::tellStatus);
+        threads.everyEvenIfBlocked(STATUS_MILLIS, false, this::tellStatus);
         new Evictor(shards.values(), threads.readers(), clock, System::nanoTime).begin(threads, lifecycle::isOpen);
         new SessionKeeper(shards.values(), version, ReplicaGroup::clockMillis).begin(threads);
         callbacks.begin(threads);
@@ -271,10 +271,12 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         threads.every(STATUS_MILLIS, backups::expire);
         threads.everyUnlessIdle(
                 REPAIR_MILLIS, () -> membership.repair(placement.catalog().state()));
-        threads.every(EXPIRY_MILLIS, () -> router.expireWaiting(System.nanoTime(), entry::problem));
+        threads.everyEvenIfBlocked(EXPIRY_MILLIS, false, () -> router.expireWaiting(System.nanoTime(), entry::problem));
         if (storage != null) {
-            storage.directory().waitForDescriptors(true);
-            router.fullNodes().watchDescriptors(name(), storage.directory()::isWaitingForDescriptor);
+            NodeDirectory directory = storage.directory();
+            directory.onDescriptorShortage(() -> threads.runEssentialTasksWhile(directory::isWaitingForDescriptor));
+            directory.waitForDescriptors(true);
+            router.fullNodes().watchDescriptors(name(), directory::isWaitingForDescriptor);
             storage.begin(backups::claims, this::failNode, full -> {
                 router.fullNodes().set(name(), full);
                 tellStatus();

@@ -194,7 +194,7 @@ public final class NodeStorage implements AutoCloseable {
      * @param full receives true when memory becomes full, and false when memory is available again
      */
     void begin(IntPredicate excluded, Consumer<String> lost, Consumer<Boolean> full) {
-        threads.everyUnlessIdle(MEMORY_MILLIS, () -> {
+        threads.everyEvenIfBlocked(MEMORY_MILLIS, true, () -> {
             if (memory.poll()) {
                 full.accept(memory.isFull());
             }

@@ -32,6 +32,7 @@ public final class NodeThreads implements AutoCloseable {
     private final ExecutorService driverRequests;
     private final ExecutorService splits;
     private final PeriodicTasks periodic;
+    private final EssentialTasks essential = new EssentialTasks();
 
     /** Creates the pools. {@code idle} returns whether all shards of the node are quiescent. */
     public NodeThreads(String node, BooleanSupplier idle) {
@@ -145,6 +146,24 @@ public final class NodeThreads implements AutoCloseable {
      */
     public void everyUnlessIdle(long millis, Runnable task) {
         periodic.add(millis, true, guarded(task));
+    }
+
+    /**
+     * Like {@link #every}, but the task also runs during {@link #runEssentialTasksWhile}, on another thread. The task
+     * must not wait for a file operation.
+     *
+     * @param slowerWhenIdle whether the task runs at most once a second while the node is idle
+     */
+    public void everyEvenIfBlocked(long millis, boolean slowerWhenIdle, Runnable task) {
+        periodic.add(millis, slowerWhenIdle, essential.add(millis, guarded(task)));
+    }
+
+    /**
+     * Runs the tasks of {@link #everyEvenIfBlocked} on a second thread for as long as {@code controlMayBeBlocked}
+     * returns true. Does not block.
+     */
+    public void runEssentialTasksWhile(BooleanSupplier controlMayBeBlocked) {
+        essential.runWhile(controlMayBeBlocked, callbacks);
     }
 
     /** Starts running the periodic tasks. Must be called only once. */

@@ -240,6 +240,12 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         logFiles.setEnabled(wait);
     }
 
+    /** Sets the listener that is called when operations begin to wait for a descriptor. The listener must not block. */
+    public void onDescriptorShortage(Runnable listener) {
+        files.onShortage(listener);
+        logFiles.onShortage(listener);
+    }
+
     /** Returns whether any operation in this directory is waiting for a free file descriptor. */
     public boolean isWaitingForDescriptor() {
         return files.isWaitingForDescriptor() || logFiles.isWaitingForDescriptor();
