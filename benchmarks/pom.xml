@@ -12,7 +12,7 @@
 
     <artifactId>elastickv-benchmarks</artifactId>
     <name>Elastickv benchmarks</name>
-    <description>Measures a whole cluster; built with everything else so that it cannot rot.</description>
+    <description>Benchmarks of a whole cluster. Part of the default build, so that they always compile.</description>
 
     <properties>
         <maven.deploy.skip>true</maven.deploy.skip>

@@ -12,7 +12,7 @@
 
     <artifactId>elastickv-api</artifactId>
     <name>Elastickv API</name>
-    <description>The interfaces and value types an application sees.</description>
+    <description>The public interfaces and value types of Elastickv.</description>
 
     <properties>
         <module.name>io.elastickv.api</module.name>

@@ -13,7 +13,7 @@
     <artifactId>elastickv-bom</artifactId>
     <packaging>pom</packaging>
     <name>Elastickv BOM</name>
-    <description>The versions of the modules that belong together.</description>
+    <description>A bill of materials with matching versions of the Elastickv modules.</description>
     <dependencyManagement>
         <dependencies>
             <dependency>
@@ -80,7 +80,8 @@
     </dependencyManagement>
     <build>
         <plugins>
-            <!-- Published without the parent, or it would set the versions of an application's other libraries. -->
+            <!-- The BOM is published without its parent, which would otherwise set the versions of an application's
+                 other libraries. -->
             <plugin>
                 <groupId>org.codehaus.mojo</groupId>
                 <artifactId>flatten-maven-plugin</artifactId>

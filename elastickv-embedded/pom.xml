@@ -12,7 +12,7 @@
 
     <artifactId>elastickv-embedded</artifactId>
     <name>Elastickv embedded</name>
-    <description>The store as a library: replicated shards inside the application's own JVM.</description>
+    <description>The Elastickv node as a library, which runs replicated shards inside the application's JVM.</description>
 
     <properties>
         <module.name>io.elastickv.embedded</module.name>
@@ -23,7 +23,7 @@
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-api</artifactId>
         </dependency>
-        <!-- Optional, as the jar has relocated copies of these two (ADR 0025). -->
+        <!-- These two dependencies are optional, because the jar contains relocated copies of them (ADR 0025). -->
         <dependency>
             <groupId>org.jgroups</groupId>
             <artifactId>jgroups</artifactId>
@@ -51,7 +51,7 @@
             <artifactId>guava-testlib</artifactId>
             <version>${guava-testlib.version}</version>
             <scope>test</scope>
-            <!-- Awaitility brings a newer Hamcrest. -->
+            <!-- Hamcrest is excluded, because Awaitility depends on a newer version. -->
             <exclusions>
                 <exclusion>
                     <groupId>org.hamcrest</groupId>
@@ -64,7 +64,7 @@
             <artifactId>reactive-streams-tck-flow</artifactId>
             <version>${reactive-streams.version}</version>
             <scope>test</scope>
-            <!-- JUnit calls its tests, so of TestNG only the assertions are needed. -->
+            <!-- JUnit runs the tests of this TCK, so only the assertions of TestNG are needed. -->
             <exclusions>
                 <exclusion>
                     <groupId>com.google.inject</groupId>
@@ -84,7 +84,7 @@
 
     <build>
         <plugins>
-            <!-- Two resources of JGroups name its classes, and shading does not change what is in resources. -->
+            <!-- Two JGroups resources contain class names, and shading does not rewrite the contents of resources. -->
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-antrun-plugin</artifactId>
@@ -167,7 +167,8 @@
                         <configuration>
                             <groups>${simulation.groups}</groups>
                             <forkCount>${simulation.forks}</forkCount>
-                            <!-- The longest first, so that both processes end at about the same time. -->
+                            <!-- This order runs the longest tests first, so that both test processes finish at
+                                 about the same time. -->
                             <runOrder>reversealphabetical</runOrder>
                             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
                         </configuration>
@@ -178,11 +179,12 @@
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
                 <configuration>
-                    <!-- Or the jar of the last build would be shaded again. -->
+                    <!-- Always rebuilds the jar. Otherwise, the shaded jar of the previous build would be shaded
+                         again. -->
                     <forceCreation>true</forceCreation>
                 </configuration>
                 <executions>
-                    <!-- LocalCluster and its kin: the other modules test against them. -->
+                    <!-- Packages LocalCluster and the related test helpers, which the tests of other modules use. -->
                     <execution>
                         <id>test-jar</id>
                         <goals>
@@ -205,7 +207,8 @@
                             <excludedGroups>${test.excludedGroups},alone</excludedGroups>
                         </configuration>
                     </execution>
-                    <!-- What measures time while processes start must not share the processors with another test. -->
+                    <!-- Tests that measure time while processes start run alone, so that they do not compete with
+                         other tests for the CPU. -->
                     <execution>
                         <id>alone</id>
                         <goals>

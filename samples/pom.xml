@@ -12,7 +12,7 @@
 
     <artifactId>elastickv-samples</artifactId>
     <name>Elastickv samples</name>
-    <description>A demo cluster and an interactive client, each as one executable jar.</description>
+    <description>A demo cluster and an interactive client, each packaged as an executable jar.</description>
 
     <properties>
         <maven.deploy.skip>true</maven.deploy.skip>

@@ -13,14 +13,14 @@
 
     <artifactId>elastickv-peers</artifactId>
     <name>Elastickv beside its peers</name>
-    <description>Measures RheaKV and Hazelcast beside Elastickv; built with -Ppeers, as they are large.</description>
+    <description>Benchmarks that compare Elastickv with RheaKV and Hazelcast. Built only with -Ppeers, because those libraries are large.</description>
 
     <properties>
         <maven.deploy.skip>true</maven.deploy.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <module.name>io.elastickv.benchmarks.peers</module.name>
         <maven.deploy.skip>true</maven.deploy.skip>
-        <!-- The peers' own dependencies do not converge, and nothing of this module is shipped. -->
+        <!-- The dependencies of RheaKV and Hazelcast do not converge, and this module is not published. -->
         <enforcer.skip>true</enforcer.skip>
     </properties>
 

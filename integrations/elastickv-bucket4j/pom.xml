@@ -13,7 +13,7 @@
 
     <artifactId>elastickv-bucket4j</artifactId>
     <name>Elastickv Bucket4j</name>
-    <description>Rate limits of Bucket4j that all nodes share.</description>
+    <description>Stores Bucket4j rate limits in Elastickv, so that all nodes share them.</description>
     <properties>
         <module.name>io.elastickv.bucket4j</module.name>
     </properties>

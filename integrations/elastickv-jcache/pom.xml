@@ -13,7 +13,7 @@
 
     <artifactId>elastickv-jcache</artifactId>
     <name>Elastickv JCache</name>
-    <description>A provider of JCache (JSR 107) on the maps of a node.</description>
+    <description>A JCache (JSR 107) provider backed by Elastickv maps.</description>
     <properties>
         <module.name>io.elastickv.jcache</module.name>
     </properties>
@@ -61,7 +61,7 @@
             <artifactId>junit</artifactId>
             <version>${junit4.version}</version>
             <scope>test</scope>
-            <!-- Awaitility brings a newer Hamcrest. -->
+            <!-- Hamcrest is excluded, because Awaitility depends on a newer version. -->
             <exclusions>
                 <exclusion>
                     <groupId>*</groupId>

@@ -13,7 +13,7 @@
 
     <artifactId>elastickv-micrometer</artifactId>
     <name>Elastickv Micrometer</name>
-    <description>Metrics of a node, and observations of the calls of its store.</description>
+    <description>Micrometer metrics for an Elastickv node, and observations of its store operations.</description>
     <properties>
         <module.name>io.elastickv.micrometer</module.name>
     </properties>

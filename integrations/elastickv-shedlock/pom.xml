@@ -13,7 +13,7 @@
 
     <artifactId>elastickv-shedlock</artifactId>
     <name>Elastickv ShedLock</name>
-    <description>Locks for the scheduled tasks of ShedLock.</description>
+    <description>A ShedLock lock provider backed by Elastickv.</description>
     <properties>
         <module.name>io.elastickv.shedlock</module.name>
     </properties>

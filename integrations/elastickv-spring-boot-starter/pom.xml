@@ -13,7 +13,7 @@
 
     <artifactId>elastickv-spring-boot-starter</artifactId>
     <name>Elastickv Spring Boot starter</name>
-    <description>A node that starts and stops with a Spring Boot 3 or 4 application.</description>
+    <description>Starts and stops an Elastickv node with a Spring Boot 3 or 4 application.</description>
     <properties>
         <module.name>io.elastickv.spring</module.name>
     </properties>
@@ -37,14 +37,14 @@
             <version>${spring-boot-3.version}</version>
             <optional>true</optional>
         </dependency>
-        <!-- Health has these annotations, and the compiler warns without them. -->
+        <!-- Spring Boot's Health class uses these annotations, and the compiler warns if they are missing. -->
         <dependency>
             <groupId>com.fasterxml.jackson.core</groupId>
             <artifactId>jackson-annotations</artifactId>
             <version>${jackson-annotations.version}</version>
             <scope>provided</scope>
         </dependency>
-        <!-- Spring Boot 4 has moved the health indicators. -->
+        <!-- In Spring Boot 4, the health indicators are in this separate module. -->
         <dependency>
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-health</artifactId>
@@ -79,7 +79,8 @@
                     </annotationProcessorPaths>
                 </configuration>
             </plugin>
-            <!-- The tests run on Spring Boot 3, beside its version of JGroups; those of samples/spring-boot on 4. -->
+            <!-- These tests run on Spring Boot 3, with its version of JGroups on the class path. The tests of
+                 samples/spring-boot run on Spring Boot 4. -->
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-failsafe-plugin</artifactId>

@@ -13,7 +13,7 @@
 
     <artifactId>elastickv-spring-cache</artifactId>
     <name>Elastickv Spring Cache</name>
-    <description>Caches of Spring that all nodes share.</description>
+    <description>Stores Spring caches in Elastickv, so that all nodes share them.</description>
     <properties>
         <module.name>io.elastickv.spring.cache</module.name>
     </properties>

@@ -13,7 +13,7 @@
 
     <artifactId>elastickv-spring-integration</artifactId>
     <name>Elastickv Spring Integration</name>
-    <description>The locks of the cluster for Spring Integration.</description>
+    <description>Provides Elastickv's distributed locks to Spring Integration.</description>
     <properties>
         <module.name>io.elastickv.spring.integration</module.name>
     </properties>

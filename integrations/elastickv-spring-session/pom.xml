@@ -13,7 +13,7 @@
 
     <artifactId>elastickv-spring-session</artifactId>
     <name>Elastickv Spring Session</name>
-    <description>Sessions of Spring Session that all nodes share.</description>
+    <description>Stores Spring Session sessions in Elastickv, so that all nodes share them.</description>
     <properties>
         <module.name>io.elastickv.spring.session</module.name>
     </properties>

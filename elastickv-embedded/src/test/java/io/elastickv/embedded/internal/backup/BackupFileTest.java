@@ -120,7 +120,7 @@ class BackupFileTest {
                         "0000000000000000",
                         "63",
                         "7468726565",
-                        // the end: totals, then where each shard was cut
+                        // trailer: the totals, then the position at which each shard was cut
                         "454b5642",
                         "00000002",
                         "0000000000000002",
@@ -269,7 +269,7 @@ class BackupFileTest {
                     .isInstanceOf(UncheckedIOException.class)
                     .hasMessageContaining("no space left on the device");
             if (files.files().contains(TARGET)) {
-                // Only its name may not be durable.
+                // Only the last operation, which makes the file's name durable, can fail and leave the file in place.
                 assertThat(i).isEqualTo(operations - 1);
                 assertThat(read(files)).hasSize(3);
             } else {

@@ -18,7 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The order in which the leaders are asked, against leaders that the test plays. */
+/** Tests the order of the requests to the shard leaders, using simulated leaders. */
 @Timeout(60)
 class CutTakerTest {
 
@@ -30,7 +30,7 @@ class CutTakerTest {
     private Leaders leaders = (node, method, request) -> granted(request);
 
     private interface Leaders {
-        /** The answer; null for none. */
+        /** Returns the reply, or null to send no reply. */
         byte[] answer(String node, int method, Request request);
     }
 
@@ -206,7 +206,7 @@ class CutTakerTest {
         child.learn(1, "n0");
         leaders = (node, method, request) -> {
             if (request.shard() == 1 && method == BackupProtocol.METHOD_FREEZE && !shards.contains(child)) {
-                shards.add(child); // this node hears of it while it asks
+                shards.add(child); // This node learns of the split while its requests are in flight.
             }
             return switch (request.shard()) {
                 case 1 -> standing(1, List.of(new SlotRange(5000, 6999)));

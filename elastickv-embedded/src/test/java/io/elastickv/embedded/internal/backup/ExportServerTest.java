@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader, among voters that the test plays, asked by a node that exports, which the test plays too. */
+/** Tests a leader that serves an export. The test simulates both the other voters and the exporting node. */
 @Timeout(60)
 class ExportServerTest {
 
@@ -72,7 +72,7 @@ class ExportServerTest {
         replica.close();
     }
 
-    /** Two thousand entries, of which one in four has expired. */
+    /** A capture of 2,000 entries, a quarter of which have expired. */
     private static final class TestCapture implements CapturedState {
         private int next;
         private boolean closed;
@@ -180,7 +180,7 @@ class ExportServerTest {
         return answer.reason();
     }
 
-    /** Freezes, releases, and confirms that n1 leads. */
+    /** Freezes and releases the shard, and confirms that n1 is the leader. */
     private void cut() {
         ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS).granted();
         Answer released = ask(BackupProtocol.METHOD_RELEASE, 0);
@@ -232,7 +232,7 @@ class ExportServerTest {
         assertThat(fetchRefused()).contains("unknown or has expired");
     }
 
-    /** A fetch that reaches the writer when it has done the first step only. */
+    /** Sends a fetch that reaches the writer when the writer has completed only its first step. */
     private ByteBuffer fetchBeforeTheWriter() {
         Answer answer = ask(BackupProtocol.METHOD_FETCH, 0);
         Runnable begin = writerTasks.poll();
@@ -247,7 +247,7 @@ class ExportServerTest {
         ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS).granted();
         Answer released = ask(BackupProtocol.METHOD_RELEASE, 0);
         assertThat(released.bytes).isNull();
-        // All this time n2 has led in a later term, and acknowledged writes.
+        // Meanwhile, n2 has been the leader in a later term and has acknowledged writes.
         replica.receive("n2", append(5, 1, 1, 1));
         replica.manual.runUntil(() -> released.bytes != null);
         assertThat(released.reason()).contains("lost its leadership");

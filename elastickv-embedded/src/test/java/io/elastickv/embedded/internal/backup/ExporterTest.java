@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When a part of an export counts as lost, against leaders that the test plays, on its own time. */
+/** Tests when a part of an export is considered lost, using simulated leaders and virtual time. */
 @Timeout(60)
 class ExporterTest {
 
@@ -54,7 +54,10 @@ class ExporterTest {
         return System.nanoTime() + aheadNanos;
     }
 
-    /** Node n1 grants its part of the cut and is dead from then on; n0 takes its time for each block. */
+    /**
+     * Simulates the leaders. Node n1 grants its part of the cut and then stops responding. Node n0 is slow to deliver
+     * each block.
+     */
     private void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         Request request = BackupProtocol.request(ByteBuffer.wrap(payload));
         if (method == BackupProtocol.METHOD_END) {
@@ -72,7 +75,7 @@ class ExporterTest {
         }
     }
 
-    /** The shards as known; one that was asked for in vain has another leader when it is looked at again. */
+    /** Returns the known shards. A shard whose leader did not respond has a different leader at the next lookup. */
     private List<ShardRoute> present() {
         if (silentSinceNanos != 0) {
             silences.add(now() - silentSinceNanos);

@@ -24,7 +24,7 @@ class RepeatedWritesTest {
 
     private static final long MINUTE = 60_000_000_000L;
 
-    /** Knows only its timeout. */
+    /** A stub store that implements only its timeout. */
     private static final AsyncKeyValueStore STORE = (AsyncKeyValueStore) Proxy.newProxyInstance(
             RepeatedWritesTest.class.getClassLoader(),
             new Class<?>[] {AsyncKeyValueStore.class},

@@ -109,7 +109,9 @@ class CodecTest {
         }
     }
 
-    /** These bytes are in logs on disks: they may be added to, never changed. */
+    /**
+     * These encodings are stored in logs on disk. New encodings may be added, but existing encodings must never change.
+     */
     @Test
     void commandsHaveTheirBytes() {
         assertCommand(
@@ -270,7 +272,10 @@ class CodecTest {
         }
     }
 
-    /** Every prefix, and random changes; what is still decoded must encode to the same bytes: there is one encoding. */
+    /**
+     * Decodes every prefix of {@code good}, and random mutations. Any input that decodes must encode to the same bytes,
+     * because each value has exactly one encoding.
+     */
     private static <T> void damage(
             long seed, Random random, byte[] good, Function<byte[], T> decode, Function<T, byte[]> encode) {
         int prefixes = Math.min(good.length, 500);
@@ -290,7 +295,7 @@ class CodecTest {
                 T decoded = decode.apply(bad);
                 assertThat(encode.apply(decoded)).as("seed %d", seed).isEqualTo(bad);
             } catch (MalformedMessageException expected) {
-                // refused
+                // Rejecting the input is correct.
             } catch (RuntimeException | Error e) {
                 fail("seed " + seed + ": " + hex(Arrays.copyOf(bad, Math.min(bad.length, 200))), e);
             }
@@ -299,7 +304,7 @@ class CodecTest {
 
     @Test
     void lengthsAreBoundedBeforeAnythingIsAllocated() {
-        // A list of 2^31-1 keys, and a value of 16 MiB, in messages of a few bytes.
+        // These messages are a few bytes long, but declare a list of 2^31-1 keys and a value of 16 MiB.
         assertThatThrownBy(() ->
                         CommandCodec.decode(HexFormat.of().parseHex("010000000000000000000000" + "06" + "ffffffff07")))
                 .isInstanceOf(MalformedMessageException.class);
@@ -344,7 +349,7 @@ class CodecTest {
         }
         assertThatThrownBy(() -> ScanPosition.ofCursor(-1)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> ScanPosition.ofCursor(1L << 53)).isInstanceOf(IllegalArgumentException.class);
-        // CRC32C of "123456789", as RFC 3720 has it.
+        // The CRC32C of "123456789", as defined in RFC 3720.
         assertThat(ScanPosition.hash(Samples.b("123456789"))).isEqualTo(0xe30692);
     }
 }

@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
-/** Commands, results and queries for tests: a few of each kind, fixed or random. */
+/** Fixed and random examples of each kind of command, result and query. */
 final class Samples {
 
     static final TransactionId ID = new TransactionId(1, 2, 3, 4);

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What another process may do to a directory, and what its owner notices. The other process is {@link Intruder}. */
+/**
+ * Tests what another process can do to a directory, and whether the directory's owner notices. The other process runs
+ * {@link Intruder}.
+ */
 class DirectoryLockIT {
 
     @TempDir
@@ -26,7 +29,7 @@ class DirectoryLockIT {
     private Path directory;
     private Path mark;
 
-    /** Takes the directory as a node does, if it can, and ends at once. */
+    /** Tries to take over the directory as a node does, and exits immediately. */
     static final class Intruder {
         public static void main(String[] args) throws IOException {
             Path directory = Path.of(args[0]);
@@ -97,7 +100,7 @@ class DirectoryLockIT {
                 file.force(false);
                 Files.copy(directory.resolve("lock"), parent.resolve("copy"));
                 assertThat(intrude()).isEqualTo("taken");
-                // He has gone again, so the lock is free; what he did is not undone by that.
+                // The intruder has exited, so the lock is free again. The directory must still count as lost.
                 lock.renew();
                 assertThatThrownBy(() -> file.force(false)).isInstanceOf(DirectoryLostException.class);
                 assertThatThrownBy(() -> file.write(ByteBuffer.wrap(new byte[3]), 3))

@@ -15,14 +15,15 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * A file system in memory that forgets like a real one: what was not synced may or may not be there after a power cut,
- * sector by sector, and so may names of files. Any operation can be made to fail, or to be the last one. Thread-safe.
+ * An in-memory file system that loses data like a real file system. After a power failure, each unsynced sector and
+ * each unsynced file name may or may not survive. A test can make any operation fail or crash. This class is
+ * thread-safe.
  */
 public final class FaultyFiles implements NodeFiles {
 
     private static final int SECTOR = 512;
 
-    /** What a power cut does to writes that were not synced. */
+    /** The effect of a power failure on unsynced writes. */
     public enum Unsynced {
         LOST,
         KEPT,
@@ -33,7 +34,7 @@ public final class FaultyFiles implements NodeFiles {
         byte[] content = new byte[0];
         byte[] durable = new byte[0];
 
-        /** Sectors to be written by the next sync. A failed one forgets them, as Linux does. */
+        /** The sectors that the next sync must write. A failed sync clears this set, as on Linux. */
         final BitSet dirty = new BitSet();
 
         void force() {
@@ -49,7 +50,7 @@ public final class FaultyFiles implements NodeFiles {
     private Map<Path, Inode> names = new LinkedHashMap<>();
     private Map<Path, Inode> durableNames = new LinkedHashMap<>();
 
-    /** Counts what changes anything: creation, write, force, delete. */
+    /** The number of modifying operations so far: create, write, force and delete. */
     private int operations;
 
     private int faultAt = -1;
@@ -62,7 +63,7 @@ public final class FaultyFiles implements NodeFiles {
     private Runnable beforeRead = () -> {};
     private Random random = new Random(0);
 
-    /** The operation {@code number} (from 0) from now on fails, once. */
+    /** Makes one future operation fail. {@code number} counts from 0, which is the next operation. */
     public synchronized FaultyFiles failAt(int number, Supplier<IOException> exception) {
         faultAt = operations + number;
         fault = exception;
@@ -70,7 +71,10 @@ public final class FaultyFiles implements NodeFiles {
         return this;
     }
 
-    /** The operation {@code number} (from 0) from now on is done by half, and nothing works after it. */
+    /**
+     * Makes a future operation complete only partly, and all later operations fail. {@code number} counts from 0, which
+     * is the next operation.
+     */
     public synchronized FaultyFiles crashAt(int number, Random howFar) {
         faultAt = operations + number;
         crashes = true;
@@ -83,19 +87,19 @@ public final class FaultyFiles implements NodeFiles {
         return this;
     }
 
-    /** So many bytes can be allocated from now on. */
+    /** Sets the number of bytes that can still be allocated. */
     public synchronized FaultyFiles freeBytes(long bytes) {
         freeBytes = bytes;
         return this;
     }
 
-    /** Runs before each sync, without any lock. */
+    /** Sets an action that runs before each sync, with no lock held. */
     public synchronized FaultyFiles beforeForce(Runnable action) {
         beforeForce = action;
         return this;
     }
 
-    /** Runs before each read, without any lock. */
+    /** Sets an action that runs before each read, with no lock held. */
     public synchronized FaultyFiles beforeRead(Runnable action) {
         beforeRead = action;
         return this;
@@ -109,7 +113,7 @@ public final class FaultyFiles implements NodeFiles {
         return crashed;
     }
 
-    /** What is there after the power is back. */
+    /** Returns the file system as it would be after a power failure. */
     public synchronized FaultyFiles afterPowerCut(Unsynced unsynced, Random seed) {
         FaultyFiles next = new FaultyFiles();
         Map<Path, Inode> all = new TreeMap<>(durableNames);
@@ -132,7 +136,7 @@ public final class FaultyFiles implements NodeFiles {
         return next;
     }
 
-    /** What is there after the process died: all that was written. */
+    /** Returns the file system as it would be after the process was killed. All written data survives. */
     public synchronized FaultyFiles afterKill() {
         FaultyFiles next = new FaultyFiles();
         Map<Inode, Inode> copies = new LinkedHashMap<>();
@@ -284,7 +288,7 @@ public final class FaultyFiles implements NodeFiles {
         return beforeForce;
     }
 
-    /** True if this operation is the one to crash in. */
+    /** Counts an operation, and returns whether the operation must crash. */
     private boolean countOperation() throws IOException {
         alive();
         boolean hit = operations++ == faultAt;

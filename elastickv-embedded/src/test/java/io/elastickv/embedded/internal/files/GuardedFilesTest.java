@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 
 class GuardedFilesTest {
 
-    /** Nobody can tell the log's writer later that the sync was done, so it would have to give up. */
+    /**
+     * A completed sync must be reported as successful. The log's writer cannot be notified later, and would otherwise
+     * have to stop.
+     */
     @Test
     void whatIsSyncedCountsAlthoughTheHeapWasFullAfterwards() throws IOException {
         AtomicInteger checks = new AtomicInteger();

@@ -27,7 +27,10 @@ class SystemFilesTest {
         });
     }
 
-    /** Windows refuses to open a directory; like a zip file's, its file system has no POSIX permissions. */
+    /**
+     * Windows refuses to open a directory. A ZIP file system stands in for Windows here, because neither has POSIX
+     * permissions.
+     */
     @Test
     void whereDirectoriesCannotBeOpenedTheyNeedNoSync() throws IOException {
         SystemFiles refused = failing(new AccessDeniedException("directory"));

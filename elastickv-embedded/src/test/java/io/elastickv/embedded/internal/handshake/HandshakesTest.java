@@ -67,7 +67,7 @@ final class HandshakesTest {
         return node("n", new TlsPolicy(Tls.sharedSecret(own, others), null, false));
     }
 
-    /** What each of the two says, whoever of them connects. */
+    /** Asserts the outcome that each side reports, regardless of which side opens the connection. */
     private static void assertOutcome(Handshakes one, String saysOne, Handshakes other, String saysOther)
             throws Exception {
         assertOneWay(one, saysOne, other, saysOther);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class IgnoredSettingsTest {
 
-    /** With one shard and one replica. */
+    /** A configuration with one shard and one replica. */
     private final NodeConfig config = NodeConfigs.of("n1", Path.of("data"), StorageEngine.HEAP);
 
     @Test

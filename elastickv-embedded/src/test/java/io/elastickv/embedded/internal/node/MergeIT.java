@@ -27,10 +27,10 @@ import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** Slots that move from a shard to its left neighbour on real nodes, under load and over crashes. */
+/** Tests moving slots from a shard to its left neighbor on real nodes, under load and across crashes. */
 final class MergeIT {
 
-    /** Asks until it is done. */
+    /** Repeats the request until it succeeds. */
     private static void until(String what, Supplier<Answer> step) {
         Awaitility.await(what)
                 .atMost(PATIENCE)
@@ -155,7 +155,7 @@ final class MergeIT {
             crashAll(cluster);
             assertOwnersCount(cluster, counts);
             for (EmbeddedNode node : nodes(cluster)) {
-                // With what was given away in it, and with versions that are ahead of the log.
+                // The checkpoints contain the handed-over slots, and versions that are higher than the log index.
                 awaitCheckpoint(node, 0);
                 awaitCheckpoint(node, 1);
             }
@@ -173,13 +173,13 @@ final class MergeIT {
             leader(cluster, 1);
             remove(cluster, 1);
             assertCounts(cluster, counts);
-            // And it can be split again.
+            // The merged shard can be split again.
             split(cluster, 0, 4, 10000, 2);
             assertCounts(cluster, counts);
         }
     }
 
-    /** Nobody serves them meanwhile, so that does not wait for whoever drives the merge. */
+    /** No shard serves the slots during the transfer, so the transfer must not wait for the placement driver. */
     @Test
     void whatIsGivenIsSentAtOnceToWhoTakesItIn() {
         try (LocalCluster cluster = LocalCluster.builder().shards(2).startAndAwaitReady()) {
@@ -189,13 +189,13 @@ final class MergeIT {
                     .pollInterval(Duration.ofMillis(5))
                     .untilAsserted(
                             () -> assertThat(owned(cluster, 0).slots()).containsExactly(new SlotRange(0, 12000)));
-            absorb(cluster, 1, 0); // whoever asks for it again is told that it is done
+            absorb(cluster, 1, 0); // A repeated request reports that the step is done.
             drop(cluster, 1, 2);
             assertThat(owned(cluster, 1).slots()).containsExactly(new SlotRange(12001, 16383));
         }
     }
 
-    /** Through the store of any node, which finds the owner by itself. */
+    /** The callers use the store of any node, which finds the current owner automatically. */
     @Test
     void callersGoOnWhileSlotsMove() throws InterruptedException {
         try (LocalCluster cluster = LocalCluster.builder().nodes(4).shards(2).startAndAwaitReady()) {
@@ -244,7 +244,9 @@ final class MergeIT {
         }
     }
 
-    /** Nobody leads such a shard any more, and whoever leads the catalog does not ask a node that is no member. */
+    /**
+     * A shard that was merged away has no leader, and the catalog leader does not contact a node that is not a member.
+     */
     @Test
     void aNodeThatWasAwayLearnsFromTheOthersThatAShardIsGone() {
         try (LocalCluster cluster = LocalCluster.builder().shards(2).startAndAwaitReady()) {
@@ -285,7 +287,10 @@ final class MergeIT {
                 });
     }
 
-    /** The leader of the owner of each key has counted it so often; not every node has a replica of each shard. */
+    /**
+     * Asserts each counter's value on the leader of the owning shard, because not every node has a replica of every
+     * shard.
+     */
     private static void assertOwnersCount(LocalCluster cluster, Map<String, AtomicLong> counts) {
         Awaitility.await("the counters")
                 .atMost(PATIENCE)

@@ -38,10 +38,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Compares what a node holds with what the catalog says, once nothing is under way. */
+/** Compares a node's replicas and files with the catalog. Meaningful only when no operation is in progress. */
 public final class NodeInspection {
 
-    /** What may be in a node's directory besides its log and its checkpoints. */
+    /** The files that a node's directory may contain besides the log and the checkpoints. */
     private static final Set<String> FILES = Set.of("catalog", "layout", "version", "lock", "node", "replicas");
 
     private static final Set<String> DIRECTORIES = Set.of("checkpoints", "wal");
@@ -51,7 +51,7 @@ public final class NodeInspection {
     private NodeInspection() {}
 
     /**
-     * Leaves the directory of a node that is not running as a crash does between the two steps of
+     * Modifies the directory of a stopped node to simulate a crash between the two steps of
      * {@code LocalReplicas.goOnAlone}.
      */
     public static void interruptGoingOnAlone(Path path, String name) {
@@ -64,17 +64,17 @@ public final class NodeInspection {
         }
     }
 
-    /** Whether the node leads the catalog. */
+    /** Returns whether the node leads the catalog. */
     public static boolean leadsCatalog(EmbeddedNode node) {
         ShardHost host = node.hosts().get(Catalog.GROUP);
         return host != null && host.group().status().role() == Role.LEADER;
     }
 
     /**
-     * What the node has and should not, or should have and has not; empty if all is as the catalog says. Replicas that
-     * lag are among it, and nodes that are on their way in or out.
+     * Returns the differences between the node's state and the catalog. Lagging replicas, and nodes that are joining or
+     * leaving, are also reported.
      *
-     * @param directory of the node
+     * @param directory the node's data directory
      */
     public static List<String> problems(EmbeddedNode node, CatalogState catalog, Path directory) {
         List<String> problems = new ArrayList<>();
@@ -101,10 +101,10 @@ public final class NodeInspection {
     }
 
     /**
-     * What a node has of groups of which it is no member; empty if that is nothing. To be asked before the cluster is
-     * repaired, which may give the node such a replica again.
+     * Returns the leftovers of groups of which the node is not a member. Call this method before the cluster is
+     * repaired, because a repair may give the node a replica of such a group again.
      *
-     * @param directory of the node
+     * @param directory the node's data directory
      */
     public static List<String> leftovers(EmbeddedNode node, Path directory) {
         List<String> problems = new ArrayList<>();
@@ -119,12 +119,12 @@ public final class NodeInspection {
         return problems;
     }
 
-    /** The groups of which the node has an open replica. */
+    /** Returns the groups of which the node has an open replica. */
     public static Set<Integer> groups(EmbeddedNode node) {
         return new TreeSet<>(node.hosts().keySet());
     }
 
-    /** Where the log of a group's replica here begins. */
+    /** Returns the first log index of the node's replica of the group. */
     public static long firstIndex(EmbeddedNode node, int group) {
         return Objects.requireNonNull(node.hosts().get(group)).group().status().firstIndex();
     }
@@ -232,7 +232,7 @@ public final class NodeInspection {
         return shard.relieved().stream().map(RelievedKey::key).collect(Collectors.toSet());
     }
 
-    /** The keys whose writes the replica would admit by a token bucket. */
+    /** Returns the keys whose writes the replica limits with a token bucket. */
     private static Set<Bytes> admitted(ShardHost host) {
         CompletableFuture<Set<Bytes>> keys = new CompletableFuture<>();
         host.loop().executeUnlessEnded(() -> keys.complete(host.endpoint().relieved()));
@@ -251,7 +251,7 @@ public final class NodeInspection {
         return names;
     }
 
-    /** Sends a command that no call of the API sends alone. */
+    /** Sends a command that the public API never sends on its own. */
     public static CommandResult send(ElastickvNode node, Command.OnSlot command) {
         return new Store(
                         ((EmbeddedNode) node).router(),

@@ -22,12 +22,12 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** The bytes of {@link Hello} and {@link NodeStatus}. */
+/** Tests the encodings of {@link Hello} and {@link NodeStatus}. */
 class NodeMessagesTest {
 
     private static final ClusterLayout LAYOUT = new ClusterLayout(List.of(new Member("n1", "h", 7801, "0123")), 8, 3);
 
-    /** What the first released version does not say of itself: what it understands, and its clock. */
+    /** The size of the fields that the first release does not send: the node's supported version and its clock. */
     private static final int SAID_LATER = Short.BYTES + Long.BYTES;
 
     private static Hello hello(ClusterLayout layout) {

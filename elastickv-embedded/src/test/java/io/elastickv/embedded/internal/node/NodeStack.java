@@ -83,64 +83,65 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a simulated process has of a node's own parts where its replicas are made, split, merged, moved and removed: all
- * but the network, the threads and the routing of operations, which the {@link Host} stands for. One thread at a time.
+ * The real node components that a simulated process uses to create, split, merge, move and remove replicas. The
+ * {@link Host} replaces the network, the threads and the routing of operations. Only one thread at a time may use an
+ * instance.
  */
 public final class NodeStack {
 
-    /** After so long without a word a node is taken for unreachable. */
+    /** A node that has been silent for this long is considered unreachable. */
     private static final long SILENCE_NANOS = 2_500_000_000L;
 
-    /** A replica as the simulation makes it. */
+    /** A replica that the simulation has assembled. */
     public record Assembled(ReplicaGroup group, ShardEndpoint endpoint) {}
 
-    /** The process that the parts are in. */
+    /** The simulated process that contains the components. */
     public interface Host {
 
-        /** The name of the node. */
+        /** Returns the name of the node. */
         String name();
 
-        /** The identity of its directory. */
+        /** Returns the ID of the node's directory. */
         String nodeId();
 
-        /** Its disk. */
+        /** Returns the node's file system. */
         NodeFiles files();
 
-        /** Its directory there. */
+        /** Returns the node's data directory. */
         Path directory();
 
-        /** That of a replica's checkpoints. */
+        /** Returns the checkpoint directory of a replica. */
         Path checkpoints(int group);
 
-        /** The monotonic clock. */
+        /** Returns the time of the monotonic clock. */
         long nanos();
 
-        /** The wall clock. */
+        /** Returns the time of the wall clock. */
         long wallMillis();
 
-        /** Runs what may block, soon. */
+        /** Schedules a task that may block. */
         void background(Runnable task);
 
-        /** Runs what waits for all that {@link #background} runs now. */
+        /** Schedules a task that waits for all current {@link #background} tasks. */
         void later(Runnable task);
 
-        /** Runs what may block, in turn with all other such tasks; a fault of the disk is told. */
+        /** Schedules a task that may block. Control tasks run one at a time, and their disk failures are reported. */
         void control(Runnable task);
 
-        /** Asks another node. */
+        /** Sends an RPC to another node. */
         void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
 
-        /** Waits, for a driver. */
+        /** Waits for a future on behalf of the placement driver. */
         <T> T get(CompletableFuture<T> future, long nanos)
                 throws InterruptedException, ExecutionException, TimeoutException;
 
-        /** A machine as of the beginning of the shard's log. */
+        /** Creates a state machine in its state at the start of the shard's log. */
         ShardStateMachine machine(int shard, long epoch, SlotRanges owned);
 
-        /** The parts of a replica's checkpoints that belong to the process. */
+        /** Returns the process-specific components of a replica's checkpoints. */
         ShardCheckpoints checkpointsOf(int group, ShardStateMachine machine, CheckpointDirectory directory);
 
-        /** Puts a replica together. */
+        /** Assembles a replica. */
         Assembled assemble(
                 int shard,
                 String member,
@@ -151,32 +152,32 @@ public final class NodeStack {
                 ShardRecovery.Recovered recovered,
                 String preferredLeader);
 
-        /** What takes the place of the way in which splits are taken over. */
+        /** Returns the handler of splits that the simulation uses instead of {@code real}. */
         SplitHost splitHost(SplitHost real);
 
-        /** What takes the place of what a driver can do. */
+        /** Returns the placement driver's actions that the simulation uses instead of {@code real}. */
         Actions actions(Actions real);
 
-        /** The replica takes part from now on. */
+        /** Called when a replica starts to participate in its group. */
         void opened(int shard, ReplicaGroup group);
 
-        /** It does not any more. */
+        /** Called when a replica stops participating in its group. */
         void closed(int shard);
 
-        /** Somebody owns something. */
+        /** Receives ownership claims. */
         void claims(List<Claim> claims);
 
-        /** Changes the catalog. */
+        /** Submits a command to the catalog. */
         void write(Command command, long deadlineNanos, Completion<CommandResult> completion);
 
         /** Reads the catalog. */
         void read(Query query, long deadlineNanos, Completion<QueryResult> completion);
     }
 
-    /** What a node tells the others now and then. */
+    /** The status that a node periodically sends to the other nodes. */
     public record Told(String nodeId, Map<Integer, OfShard> shards, CatalogState catalog) {}
 
-    /** What it tells of a replica. */
+    /** The status of one replica. */
     public record OfShard(
             long term, boolean leads, @Nullable Configuration committed, boolean caughtUp) {}
 
@@ -219,12 +220,12 @@ public final class NodeStack {
     private CatalogState catalog = CatalogState.EMPTY;
 
     /**
-     * Makes the parts; nothing is open yet.
+     * Creates the components without opening any replica.
      *
-     * @param layout as the cluster was formed
+     * @param layout the layout with which the cluster was formed
      * @param electionNanos the groups' election timeout
-     * @param pieceBytes what is moved at once in a merge, if it has not grown
-     * @param entryBytes what an entry may have in which some of that is taken in
+     * @param pieceBytes the size of a merge chunk, unless the chunk has grown
+     * @param entryBytes the maximum size of a log entry that imports a part of a merge chunk
      */
     public NodeStack(
             Host host,
@@ -259,7 +260,8 @@ public final class NodeStack {
                         new RunningReplicas.Serving() {
                             @Override
                             public void localAdded(int shard, ShardEndpoint endpoint) {
-                                // Clients ask any node; one that has no replica says so.
+                                // Clients may send requests to any node. A node without a replica reports that it has
+                                // none.
                             }
 
                             @Override
@@ -325,14 +327,14 @@ public final class NodeStack {
         return new Claim(owner.shard(), owner.epoch(), owner.slots(), owner.replicas());
     }
 
-    /** What a cluster of this layout begins with. */
+    /** Returns the initial ownership claims of a cluster with this layout. */
     public static List<Claim> firstClaims(ClusterLayout layout) {
         return layout.placements().stream()
                 .map(placement -> new Claim(placement.id(), placement.epoch(), placement.slots(), placement.replicas()))
                 .toList();
     }
 
-    // ---- life
+    // ---- life cycle
 
     /**
      * Opens the replicas that the directory holds.
@@ -361,13 +363,13 @@ public final class NodeStack {
         open = true;
     }
 
-    /** What is done every 100 ms. */
+    /** Performs the work that is due every 100 ms. */
     public void poll() {
         replicas.lookAfterSplits();
         splitCleanup.poll();
     }
 
-    /** What is done a few times a second; blocks. */
+    /** Performs the repairs that are due a few times per second. This method blocks. */
     public void repair() {
         replicas.removeFormerMembers();
         changes.repair();
@@ -400,13 +402,13 @@ public final class NodeStack {
         }
     }
 
-    /** The group here has these members for sure. */
+    /** Records the committed configuration of a local replica's group. */
     public void committed(int shard, Configuration configuration) {
         members.learn(shard, configuration);
         replicas.refresh(shard);
     }
 
-    /** The group here has this leader. */
+    /** Records the leader of a local replica's group. */
     public void leads(int shard, long term, @Nullable String node) {
         Leader before = leaders.get(shard);
         if (node != null && (before == null || before.term <= term)) {
@@ -416,7 +418,7 @@ public final class NodeStack {
         }
     }
 
-    /** Who leads a group, as far as is known here; null if nobody is known. */
+    /** Returns the group's leader as known to this node, or null if no leader is known. */
     public @Nullable String leader(int shard) {
         Leader known = leaders.get(shard);
         return known == null ? null : known.node;
@@ -424,7 +426,7 @@ public final class NodeStack {
 
     // ---- gossip
 
-    /** What the others are told. */
+    /** Returns the status to send to the other nodes. */
     public Told tell() {
         Map<Integer, OfShard> shards = new TreeMap<>();
         hosts.forEach((shard, replica) -> {
@@ -441,7 +443,7 @@ public final class NodeStack {
         return new Told(host.nodeId(), shards, catalog);
     }
 
-    /** Takes what another node tells. */
+    /** Processes the status of another node. */
     public void heard(String from, Told news) {
         heardNanos.put(from, host.nanos());
         peers.heard(
@@ -475,7 +477,7 @@ public final class NodeStack {
         adopt(news.catalog);
     }
 
-    /** Says whether a node is reachable. */
+    /** Records whether a node is reachable. */
     public void reachable(String node, boolean isReachable) {
         if (!node.equals(self) && peers.reachable(node, isReachable)) {
             hosts.values()
@@ -484,7 +486,7 @@ public final class NodeStack {
         }
     }
 
-    /** Notices who has fallen silent. */
+    /** Marks the nodes that have been silent for too long as unreachable. */
     public void listen() {
         long now = host.nanos();
         heardNanos.forEach((node, when) -> {
@@ -496,7 +498,7 @@ public final class NodeStack {
 
     // ---- the catalog
 
-    /** Takes a later revision of the catalog, as all nodes follow it. */
+    /** Adopts a newer catalog revision, as every node does. */
     public void adopt(CatalogState state) {
         if (state.revision() <= catalog.revision()) {
             return;
@@ -520,18 +522,18 @@ public final class NodeStack {
         }
     }
 
-    /** The catalog as it is known here. */
+    /** Returns this node's copy of the catalog. */
     public CatalogState catalog() {
         return catalog;
     }
 
-    /** Whether this node leads the catalog's group, as far as it knows. */
+    /** Returns whether this node considers itself the catalog leader. */
     public boolean drives() {
         ShardHost replica = hosts.get(Catalog.GROUP);
         return replica != null && replica.group().status().role() == Role.LEADER;
     }
 
-    /** Where the catalog is. */
+    /** Returns the store through which the catalog is read and written. */
     public CatalogStore store() {
         return new GroupCatalogStore(
                 new GroupCatalogStore.Group() {
@@ -548,7 +550,7 @@ public final class NodeStack {
                 waiting);
     }
 
-    /** What a driver here can do. */
+    /** Returns the actions available to a placement driver on this node. */
     public Actions actions() {
         return host.actions(new ClusterActions(this::route, control, shard -> List.of(), waiting));
     }
@@ -563,7 +565,7 @@ public final class NodeStack {
         return route;
     }
 
-    /** What a driver here sees. */
+    /** Returns the observations available to a placement driver on this node. */
     public Observations sight() {
         return new Seen();
     }
@@ -631,7 +633,7 @@ public final class NodeStack {
 
     // ---- for checks
 
-    /** What the directory says that it holds, by shard. */
+    /** Returns the replicas that are recorded in the directory, by shard. */
     public Map<Integer, String> held() {
         Map<Integer, String> held = new TreeMap<>();
         HeldReplicas present = kept;
@@ -641,7 +643,9 @@ public final class NodeStack {
         return held;
     }
 
-    /** Shards that were split off here and are not safe, or not taken, yet. */
+    /**
+     * Returns the shards that were split off on this node and whose replicas are not yet durable or not yet created.
+     */
     public Set<Integer> unsettled() {
         Set<Integer> unsettled = new TreeSet<>();
         splitOffs.waiting().forEach(handed -> unsettled.add(handed.shard()));

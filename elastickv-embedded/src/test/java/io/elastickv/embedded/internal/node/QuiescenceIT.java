@@ -14,7 +14,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Real nodes whose shards have been idle for so long that their heartbeats are off. */
+/**
+ * Tests real nodes whose shards are quiescent, which means that they have been idle long enough to stop their
+ * heartbeats.
+ */
 class QuiescenceIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 
-/** What tests of splits ask of a cluster. */
+/** Cluster operations and assertions for tests of splits. */
 public final class SplitCluster {
 
     public static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -54,7 +54,7 @@ public final class SplitCluster {
         return System.nanoTime() + 1_000_000_000L;
     }
 
-    /** Asks until it is done. */
+    /** Repeats the split request until it succeeds. */
     static void split(LocalCluster cluster, int shard, long epoch, int firstSlot, int child) {
         Awaitility.await("shard " + shard + " is split")
                 .atMost(PATIENCE)
@@ -70,7 +70,10 @@ public final class SplitCluster {
                 });
     }
 
-    /** Waits until every node has a replica of each shard that is part of its group and safe by itself. */
+    /**
+     * Waits until every node has a replica of each shard that has joined its group and can recover independently of its
+     * parent.
+     */
     static void awaitSafe(LocalCluster cluster, int... shards) {
         for (EmbeddedNode node : nodes(cluster)) {
             for (int shard : shards) {
@@ -92,7 +95,7 @@ public final class SplitCluster {
         }
     }
 
-    /** Each replica of the owner of each key has counted it so often. */
+    /** Asserts each counter's value on every replica of the owning shard. */
     static void assertCounts(LocalCluster cluster, Map<String, AtomicLong> counts) {
         for (EmbeddedNode node : nodes(cluster)) {
             Awaitility.await("the counters on " + node.name())
@@ -117,7 +120,7 @@ public final class SplitCluster {
         return 0;
     }
 
-    /** How often the owner has counted a key; -1 if no node leads it. */
+    /** Returns the counter's value on the leader of the owning shard, or -1 if that shard has no leader. */
     static long countAtOwner(List<EmbeddedNode> nodes, String key) {
         byte[] bytes = key.getBytes(UTF_8);
         ShardHost owner = SplitLoad.owner(nodes, KeySlot.of(bytes));

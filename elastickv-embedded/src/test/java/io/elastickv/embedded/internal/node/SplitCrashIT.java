@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a start makes of a split at each of whose steps the node may have ended: the rows of the table in ADR 0013. */
+/** Tests recovery from a crash at each step of a split. The tests correspond to the rows of the table in ADR 0013. */
 final class SplitCrashIT {
 
     private static final int BORDER = 6000;
@@ -87,13 +87,13 @@ final class SplitCrashIT {
         assertCounts(cluster, counts);
     }
 
-    /** Changes what the directory says that it holds, as long as nobody has it open. */
+    /** Changes the directory's record of its replicas. No node may have the directory open. */
     private void rewrite(UnaryOperator<HeldReplicas> change) throws IOException {
         CheckedText.replace(
                 cluster.directoryOf(0), HeldReplicas.FILE, change.apply(held()).toText());
     }
 
-    /** What the directory says that it holds. */
+    /** Returns the directory's record of its replicas. */
     private HeldReplicas held() throws IOException {
         return HeldReplicas.ofLines(CheckedText.read(
                 cluster.directoryOf(0).resolve(HeldReplicas.FILE),
@@ -110,7 +110,7 @@ final class SplitCrashIT {
         return new ShardBirth(1, 0, 2, List.of(new SlotRange(BORDER, 16383)), parent.members());
     }
 
-    /** So short after the split that nothing was done about it. */
+    /** The node crashes so soon after applying the split that it has not started to create the child replica. */
     @Test
     void afterTheApply() {
         node().storage().splitOffs().live((parent, task) -> task.run(), shard -> {}, (parent, index) -> false);
@@ -122,7 +122,10 @@ final class SplitCrashIT {
         assertAllIsThere();
     }
 
-    /** What the replay of the parent's log makes is noted too: the start after that may find that log cut. */
+    /**
+     * A child replica that is created by replaying the parent's log must also be recorded, because the parent's log may
+     * be truncated before the next start.
+     */
     @Test
     void afterTheNewLogHasBegunAndBeforeTheReplicaIsNoted() throws IOException {
         splitShard();
@@ -172,7 +175,7 @@ final class SplitCrashIT {
         awaitChild();
         load(100);
         cluster.stop(0);
-        // As if none had been written by then.
+        // Simulates a crash before the child's first checkpoint.
         delete(cluster.directoryOf(0).resolve("checkpoints").resolve("1"));
         restart();
         assertAllIsThere();
@@ -237,7 +240,7 @@ final class SplitCrashIT {
 
     private static void delete(Path directory) throws IOException {
         if (!Files.exists(directory)) {
-            return; // it is made with the first checkpoint
+            return; // The directory is created with the first checkpoint.
         }
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

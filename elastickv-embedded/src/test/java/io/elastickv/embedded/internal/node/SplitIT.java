@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Shards that are split on real nodes, under load, over crashes, and with members that were away. */
+/** Tests splits on real nodes, under load, across crashes, and with members that were down during the split. */
 final class SplitIT {
 
     @Test
@@ -97,7 +97,8 @@ final class SplitIT {
     }
 
     /**
-     * Most often before its first checkpoint, so that nothing here but its parent's log has the beginning of its state.
+     * The replica usually fails before its first checkpoint, when its initial state is available locally only from the
+     * parent's log.
      */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
@@ -129,7 +130,8 @@ final class SplitIT {
     }
 
     /**
-     * The others have let their logs go: it gets the parent's state of after the split, and never comes by the split.
+     * The other members have truncated their logs. The member therefore receives a snapshot of the parent from after
+     * the split, and never applies the split.
      */
     @Test
     void aMemberThatMissedTheSplitIsGivenTheNewShard() {
@@ -150,7 +152,7 @@ final class SplitIT {
             cluster.restart(away);
             awaitSafe(cluster, 0, 1);
             assertCounts(cluster, counts);
-            // Of both shards; and of the catalog, if something was written there meanwhile.
+            // One snapshot for each shard, plus one for the catalog if the catalog changed meanwhile.
             assertThat(node(cluster, away).checkpointCounts().installed()).isBetween(2L, 3L);
             for (int i = 0; i < 3; i++) {
                 cluster.crash(i);
@@ -164,7 +166,8 @@ final class SplitIT {
     }
 
     /**
-     * Waits until the log of a shard begins after where it ends now: whoever fetched a state before may need it 30 s.
+     * Waits until a shard's log has been truncated beyond its current end. The log may be retained for 30 s for a
+     * replica that has fetched a snapshot.
      */
     private static void awaitCheckpointAfter(SplitLoad load, EmbeddedNode node, int shard) {
         long end = node.hosts().get(shard).group().status().lastIndex();

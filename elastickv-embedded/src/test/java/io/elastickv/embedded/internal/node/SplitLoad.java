@@ -25,8 +25,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writers that count up keys all over the slots, each increment under the session and sequence of its writer, and tried
- * again there until it is answered, at whichever shard owns the slot by then. It goes to the replicas themselves.
+ * Runs writers that increment keys across all slots, sending their commands directly to the replicas. Each increment
+ * carries its writer's session and sequence number. An increment is retried with the same numbers, on the shard that
+ * currently owns the slot, until it is answered.
  */
 final class SplitLoad implements AutoCloseable {
 
@@ -97,7 +98,8 @@ final class SplitLoad implements AutoCloseable {
             if (!(result instanceof CommandResult.SessionUnknown)) {
                 throw new AssertionError("unexpected " + result);
             }
-            // Opened by the parent after the split, so nothing was done under it for a slot of the child.
+            // The parent opened this session after the split, so the session has not been used for any slot of the
+            // child.
             sessions.remove(shard);
         }
     }
@@ -107,7 +109,7 @@ final class SplitLoad implements AutoCloseable {
                 ((CommandResult.SessionOpened) call(slot, Envelope.of(new Command.OpenSession("w")))).sessionId());
     }
 
-    /** Has a command applied by the owner of a slot, once, however long that takes. */
+    /** Applies a command exactly once on the shard that owns the slot, retrying for up to 30 s. */
     CommandResult call(int slot, Envelope envelope) {
         long deadline = System.nanoTime() + 30_000_000_000L;
         while (System.nanoTime() - deadline < 0) {
@@ -119,7 +121,7 @@ final class SplitLoad implements AutoCloseable {
                         return result;
                     }
                 } catch (ExecutionException | TimeoutException e) {
-                    // Not proposed, or nobody knows: it is tried again as the same.
+                    // The command was not proposed or has an unknown outcome, so the same command is retried.
                 } catch (InterruptedException e) {
                     throw new AssertionError(e);
                 } catch (RuntimeException e) {
@@ -131,7 +133,7 @@ final class SplitLoad implements AutoCloseable {
         throw new AssertionError("no outcome for slot " + slot + " within 30 s");
     }
 
-    /** The replica that leads the shard of a slot, by the largest epoch that any replica knows of. */
+    /** Returns the leader replica of the shard that owns the slot in the highest epoch that any replica knows. */
     static @Nullable ShardHost owner(List<EmbeddedNode> nodes, int slot) {
         ShardHost best = null;
         for (EmbeddedNode node : nodes) {
@@ -150,7 +152,7 @@ final class SplitLoad implements AutoCloseable {
         return best;
     }
 
-    /** Waits until so many more increments are done. */
+    /** Waits until {@code more} additional increments have completed. */
     void awaitProgress(int more) {
         long goal = done.get() + more;
         long deadline = System.nanoTime() + 30_000_000_000L;
@@ -162,12 +164,12 @@ final class SplitLoad implements AutoCloseable {
         }
     }
 
-    /** The longest that an increment has taken since the last call. */
+    /** Returns the duration of the slowest increment since the last call. */
     long takeLongestMillis() {
         return longestNanos.getAndSet(0) / 1_000_000;
     }
 
-    /** Ends the load: how often each key was counted up. */
+    /** Stops the load and returns the number of increments of each key. */
     Map<String, AtomicLong> stop() {
         close();
         if (failure != null) {

@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Prints what checkpoints cost: a main, not a test. Arguments: engine, keys, directory (a temporary one if there is
- * none).
+ * A program, not a test, that prints the cost of checkpoints. The arguments are the storage engine, the number of keys
+ * and a directory. The default is a temporary directory.
  */
 final class CheckpointCosts {
 
@@ -51,7 +51,7 @@ final class CheckpointCosts {
             write(machines, directories, keys, "checkpoint of everything");
             load(engine, directories, keys);
             for (int n = 0; n < keys; n += keys / 1_000) {
-                put(machines, n); // touches every bucket
+                put(machines, n); // Modifies every bucket.
             }
         }
         write(machines, directories, keys, "checkpoint of everything");
@@ -131,7 +131,7 @@ final class CheckpointCosts {
                 bytes * 1_000 / nanos);
     }
 
-    /** What a checkpoint does to puts beside it. */
+    /** Measures how a checkpoint affects concurrent puts. */
     private static void busy(List<ShardStateMachine> machines, List<CheckpointDirectory> directories, int keys)
             throws InterruptedException {
         SplittableRandom random = new SplittableRandom(1);

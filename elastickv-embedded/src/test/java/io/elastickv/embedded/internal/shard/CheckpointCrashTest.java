@@ -19,15 +19,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Power cuts, kills and errors at every single operation on files: afterwards there is a checkpoint, complete, and if
- * the newer one was promised, it is that. Nothing looks damaged.
+ * Injects a power failure, a kill or an error at every file operation. Afterwards, a complete checkpoint must exist,
+ * and no file may appear corrupt. If the newer checkpoint was reported as durable, that checkpoint must survive.
  */
 class CheckpointCrashTest {
 
     private final CheckpointFixture shard = new CheckpointFixture(StorageEngine.HEAP, 1, 60, 300);
-    /** With two checkpoints, not the newest state. */
+    /** A disk with two checkpoints, both older than the current state. */
     private final FaultyFiles disk = new FaultyFiles();
-    /** A disk of another replica, with a checkpoint of the newest state. */
+    /** The disk of another replica, with a checkpoint of the current state. */
     private final FaultyFiles peerDisk = new FaultyFiles();
 
     private long before;
@@ -51,7 +51,7 @@ class CheckpointCrashTest {
     }
 
     private interface Action {
-        /** Works on the checkpoints; returns the index that is promised in the end. */
+        /** Modifies the checkpoints, and returns the index that is guaranteed to be durable afterwards. */
         long run(CheckpointDirectory directory) throws IOException;
     }
 
@@ -92,7 +92,7 @@ class CheckpointCrashTest {
         for (CheckpointManifest manifest : directory.manifests()) {
             shard.assertLoads(directory, manifest);
         }
-        // Nothing is left lying about.
+        // No unneeded files remain.
         long needed = directory.manifests().stream()
                 .flatMap(manifest -> manifest.files().stream())
                 .map(file -> file.name())
@@ -101,7 +101,7 @@ class CheckpointCrashTest {
         left.clear();
         files.files().forEach(file -> left.add(file.getFileName().toString()));
         assertThat(left).hasSize((int) needed + directory.manifests().size());
-        // And it goes on.
+        // New checkpoints can still be written.
         long written = shard.write(directory).index();
         directory.retain(1);
         assertThat(CheckpointFixture.open(files.afterKill()).manifests().get(0).index())

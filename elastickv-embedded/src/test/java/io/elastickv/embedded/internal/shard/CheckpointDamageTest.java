@@ -27,7 +27,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Files that are not what was written: never a wrong state, always the file and the place in the message. */
+/**
+ * Tests corrupt checkpoint files. Loading must never produce a wrong state, and the error message must name the file
+ * and the position.
+ */
 class CheckpointDamageTest {
 
     private final CheckpointFixture shard = new CheckpointFixture(StorageEngine.HEAP, 2, 20, 100);
@@ -62,13 +65,16 @@ class CheckpointDamageTest {
         return manifest.files().stream().anyMatch(other -> other.name().equals(file.name()));
     }
 
-    /** Opens a disk with this in place of a file's content; whatever is served is right, and the damage is named. */
+    /**
+     * Opens a disk on which {@code file} has the given content. Asserts that any loaded state is correct and that the
+     * corruption is reported.
+     */
     private void assertNoticed(Path file, byte[] content) throws IOException {
         FaultyFiles files = CheckpointFixture.copyOf(disk).put(file, content);
         CheckpointDirectory directory = CheckpointFixture.open(files);
         for (CheckpointManifest manifest : directory.manifests()) {
             if (!directory.manifests().contains(manifest)) {
-                continue; // the one before has a file in common with it
+                continue; // The previous checkpoint shares a file with this checkpoint.
             }
             try {
                 shard.assertLoads(directory, manifest);
@@ -80,7 +86,7 @@ class CheckpointDamageTest {
             }
         }
         assertThat(directory.damaged()).anyMatch(what -> what.contains(file.toString()));
-        // Whatever does not need the file goes on serving; a new checkpoint does not use it.
+        // Checkpoints that do not need the file stay usable. A new checkpoint does not reuse the file.
         for (CheckpointManifest manifest : List.of(older, newest)) {
             boolean needs = file.equals(path(manifest))
                     || manifest.files().stream().anyMatch(other -> path(other).equals(file));
@@ -147,7 +153,7 @@ class CheckpointDamageTest {
         }
     }
 
-    /** Equal lengths and good checksums in themselves. */
+    /** The swapped files have equal lengths, and each file's own checksums are valid. */
     @Test
     void filesInEachOthersPlacesAreNoticed() throws IOException {
         for (CheckpointFile one : newest.files()) {
@@ -223,7 +229,7 @@ class CheckpointDamageTest {
         }
     }
 
-    /** Contents that nobody would write, in files whose checksums are right: reported, and little is allocated. */
+    /** Invalid contents in files with valid checksums must be reported, without allocating much memory. */
     @Test
     void mutatedContentsWithGoodChecksumsNeverDoAnythingButFail() throws IOException {
         Random random = new Random(5);
@@ -252,7 +258,10 @@ class CheckpointDamageTest {
         assertThat(damaged).isGreaterThan(1_000);
     }
 
-    /** All blocks' payloads: u32 length, u32 checksum, bytes; behind the header of 48 bytes. */
+    /**
+     * Returns the payloads of all blocks. The blocks follow the 48-byte header, and each block consists of a u32
+     * length, a u32 checksum and the payload.
+     */
     private byte[] contents(CheckpointFile file) {
         ByteBuffer in = ByteBuffer.wrap(disk.content(path(file))).position(48);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -265,7 +274,7 @@ class CheckpointDamageTest {
         return out.toByteArray();
     }
 
-    /** A checkpoint of one file with these contents, and an empty one of the other kind. */
+    /** A checkpoint with one file that has the given contents, and an empty file of the other kind. */
     private record Forged(CheckpointManifest like, CheckpointFile file, byte[] contents) implements CheckpointSource {
 
         @Override

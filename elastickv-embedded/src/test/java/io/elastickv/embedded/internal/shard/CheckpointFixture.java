@@ -16,7 +16,9 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** A machine with a random log, its checkpoints on a disk in memory, and what it looked like at each. */
+/**
+ * A state machine with a random log, its checkpoints on an in-memory disk, and the expected state of each checkpoint.
+ */
 final class CheckpointFixture implements AutoCloseable {
 
     static final Path DIRECTORY = Path.of("/data/checkpoints/1");
@@ -25,7 +27,7 @@ final class CheckpointFixture implements AutoCloseable {
 
     final ShardStateMachine machine;
     final RandomLog log;
-    /** By the index of the checkpoint. */
+    /** The expected states, by checkpoint index. */
     final Map<Long, RandomLog.Picture> pictures = new TreeMap<>();
 
     CheckpointFixture(StorageEngine engine, long seed, int fillers, int maxValueBytes) {
@@ -50,7 +52,7 @@ final class CheckpointFixture implements AutoCloseable {
         return CheckpointDirectory.open(files, DIRECTORY, 1);
     }
 
-    /** Loads a checkpoint; it is the state that was captured. */
+    /** Loads a checkpoint and asserts that it equals the state that was captured. */
     void assertLoads(CheckpointDirectory directory, CheckpointManifest manifest) throws IOException {
         try (ShardStateMachine loaded =
                 ShardStateMachine.create(1, 1, SlotRanges.of(0, 16383), StorageEngine.HEAP, OPTIONS)) {
@@ -59,7 +61,7 @@ final class CheckpointFixture implements AutoCloseable {
         }
     }
 
-    /** Copies a checkpoint as a transfer does, in pieces. */
+    /** Copies a checkpoint in chunks, as a snapshot transfer does. */
     static CheckpointManifest transfer(
             CheckpointDirectory from, CheckpointManifest manifest, CheckpointDirectory to, int pieceBytes)
             throws IOException {

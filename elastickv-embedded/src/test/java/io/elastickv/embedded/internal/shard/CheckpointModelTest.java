@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A random log is applied while checkpoints are written: what is loaded is the state at the index where the capture
- * began, exactly, and the rest of the log has the same results on top of it.
+ * Applies a random log while checkpoints are being written. A loaded checkpoint must equal the state at the index at
+ * which the capture began, and replaying the rest of the log on that state must produce the same results.
  */
 class CheckpointModelTest {
 
@@ -121,7 +121,7 @@ class CheckpointModelTest {
             throws Exception {
         Random random = new Random(seed);
         for (StorageEngine engine : List.of(StorageEngine.HEAP, StorageEngine.OFF_HEAP)) {
-            // Other buckets than those that were written, sometimes.
+            // Sometimes loads the checkpoint with a different bucket size than it was written with.
             StorageOptions options = new StorageOptions(1 << (7 + random.nextInt(8)), 64, 2, 1024);
             try (ShardStateMachine loaded = ShardStateMachine.create(1, 1, ALL, engine, options)) {
                 loaded.install(loaded.load(directory, manifest));

@@ -99,7 +99,7 @@ class CheckpointTest {
                         .containsExactly(2L, 1L, 2L);
                 assertThat(directory.manifests()).containsExactly(manifest);
             }
-            // Whoever loads it gets the ownership with it.
+            // Loading the checkpoint also restores the slot ownership.
             try (ShardFixture loaded = load(directory, directory.manifests().get(0), StorageEngine.HEAP)) {
                 assertThat(loaded.get(owned)).isEqualTo("1");
                 assertThat(loaded.put(keyIn(9_001, 16_383), "x")).isEqualTo(new CommandResult.WrongShard(7));
@@ -146,7 +146,8 @@ class CheckpointTest {
             CheckpointManifest second = write(shard, directory);
             assertThat(numbersOfBuckets(second)).hasSize(8);
             assertThat(common(first, second)).isEqualTo(7);
-            // Also across a restart, once the files are verified, and by what was loaded from them.
+            // Files are also reused after a restart, once they have been verified, by the state that was loaded from
+            // them.
             CheckpointDirectory reopened = CheckpointFixture.open(files.afterKill());
             try (ShardFixture loaded = load(reopened, reopened.manifests().get(0), StorageEngine.OFF_HEAP)) {
                 loaded.apply(new Command.Expire(b("k2"), new ExpiryChange.After(5_000), ExpiryRule.ALWAYS));
@@ -228,7 +229,7 @@ class CheckpointTest {
             directory.retain(2);
             assertThat(exists(written.get(0))).isFalse();
             assertThat(files.files()).hasSize(2 * 3);
-            // Held ones are not newest ones: after a restart they are gone.
+            // Checkpoints that were kept only because they were in use are gone after a restart.
             assertThat(CheckpointFixture.open(files.afterKill()).manifests())
                     .extracting(CheckpointManifest::index)
                     .containsExactly(4L, 3L);
@@ -266,11 +267,11 @@ class CheckpointTest {
                         shard.apply(new Command.Delete(b("{same}" + i), Precondition.ALWAYS, false));
                     }
                 }
-                // Off the heap the old values stay where they are, so that little of them counts.
+                // Off-heap storage leaves the old values in place, so only a small part of their size counts.
                 int share = engine == StorageEngine.HEAP ? 1 : 8;
                 assertThat(capture.heldBytes()).isBetween((16L << 20) / share, (20L << 20) / share);
                 while (write.step()) {
-                    // to the end
+                    // Writes the rest of the checkpoint.
                 }
                 write.abandon();
                 assertThat(capture.heldBytes()).isZero();
@@ -292,7 +293,7 @@ class CheckpointTest {
         return ((QueryResult.Value) shard.query(new Query.Get(b(key)))).value();
     }
 
-    /** The pieces of values that were replaced during a capture go afterwards. */
+    /** The chunks of values that were replaced during a capture are freed after the capture. */
     @Test
     void whatACaptureHeldOffHeapIsUsedAgain() throws IOException {
         CheckpointDirectory directory = CheckpointFixture.open(files);
@@ -335,7 +336,7 @@ class CheckpointTest {
                 assertThat(capture.heldBytes()).isZero();
                 assertThatThrownBy(() -> {
                             while (write.step()) {
-                                // until it notices
+                                // Continues until the write detects the failed capture.
                             }
                         })
                         .isInstanceOf(CaptureFailedException.class)
@@ -400,7 +401,7 @@ class CheckpointTest {
             assertThat(capture.failure()).contains("replaced by the checkpoint at index 50");
             assertThatThrownBy(write::step).isInstanceOf(CaptureFailedException.class);
             write.abandon();
-            // The next one is of the new state, and need not wait for anything.
+            // The next checkpoint contains the new state, and can start immediately.
             behind.index = 50;
             behind.put("b", "new");
             CheckpointManifest next = write(behind, other);
@@ -425,7 +426,8 @@ class CheckpointTest {
                 assertThat(loaded.apply(session, 9, 2, new Command.Increment(b("n"), 5)))
                         .isEqualTo(added);
                 assertThat(loaded.get("n")).isEqualTo("5");
-                // In the gap it is new, below the floor it is forgotten, and who never was is unknown.
+                // A sequence number in the gap is new, a number below the floor is forgotten, and a session that was
+                // never opened is unknown.
                 assertThat(loaded.apply(session, 5, 2, new Command.Increment(b("n"), 1)))
                         .isEqualTo(new CommandResult.Incremented(6));
                 assertThat(loaded.apply(session, 1, 0, new Command.Increment(b("n"), 1)))
@@ -437,7 +439,7 @@ class CheckpointTest {
         }
     }
 
-    /** Sessions change while they are being written, too. */
+    /** Client sessions also change while the checkpoint is being written. */
     @Test
     void sessionsAreThoseOfTheIndex() throws IOException {
         CheckpointDirectory directory = CheckpointFixture.open(files);
@@ -487,7 +489,7 @@ class CheckpointTest {
                 put(shard, "k" + i, bytes(i % 300, i));
             }
             CheckpointManifest manifest = write(shard, directory);
-            // Into larger buckets too: several files go into one.
+            // Also loads into larger buckets, where several files fill one bucket.
             for (int slotsPerBucket : new int[] {2048, 256, 16384}) {
                 try (ShardFixture loaded = new ShardFixture(
                                 StorageEngine.OFF_HEAP, new StorageOptions(slotsPerBucket, 64, 2, 64), ALL);
@@ -515,7 +517,10 @@ class CheckpointTest {
         }
     }
 
-    /** Readers see the old state or the new one, as a whole, and never an error; applied entries only go forward. */
+    /**
+     * Readers must see either the complete old state or the complete new state, and never an error. The applied index
+     * must never decrease.
+     */
     @ParameterizedTest
     @EnumSource(StorageEngine.class)
     void readersSeeOneStateOrTheOther(StorageEngine engine) throws Exception {
@@ -566,7 +571,10 @@ class CheckpointTest {
         return new String(value.value(), UTF_8);
     }
 
-    /** Each key's value is the index at which the round ends; one command per key, so only whole states agree. */
+    /**
+     * Sets each key to the index of the last command of this batch. Each key has its own command, so the values agree
+     * only in a complete state.
+     */
     private static void writeRound(ShardFixture shard, int round) {
         String end = Long.toString(3L * (round + 1));
         shard.put("a", end);

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Prints what the meter costs those who are counted: a main, not a test. Each figure is the best of five rounds, with
- * the cost of the loop itself taken off.
+ * A program, not a test, that prints the overhead that the load meter adds to each operation. Each figure is the best
+ * of five runs, minus the cost of the measuring loop.
  */
 final class LoadMeterCosts {
 

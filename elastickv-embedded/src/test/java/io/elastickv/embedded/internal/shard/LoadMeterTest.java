@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
-/** What is counted, how it becomes means, and what a split leaves to whom. Time is virtual. */
+/** Tests, in virtual time, what the load meter counts, how it computes averages, and how a split divides the counts. */
 final class LoadMeterTest {
 
     private static final long SECOND = 1_000_000_000L;
@@ -66,7 +66,7 @@ final class LoadMeterTest {
         assertThat(reading.slots()).containsExactly(100, 150, 199);
         assertThat(of(reading, 150, reading.slotWrites())).isCloseTo(50, within(0.1));
         assertThat(of(reading, 199, reading.slotWrites())).isCloseTo(25, within(0.1));
-        // Half a minute is one time constant: 1 - 1/e.
+        // Half a minute is one time constant, so the average reaches 1 - 1/e of the rate.
         assertThat(reading.steadyReadsPerSecond()).isCloseTo(200 * 0.632, within(1.0));
     }
 
@@ -108,7 +108,7 @@ final class LoadMeterTest {
     void noReadOfAnyThreadIsLost() throws Exception {
         meter.roll(now, false);
         read(130, 100);
-        second(meter, false); // a slot is told from the second window on if it carries nearly all
+        second(meter, false); // A slot that carries nearly all the load is reported from the second window on.
         int threads = 6;
         int each = 50_000;
         CountDownLatch go = new CountDownLatch(1);
@@ -136,7 +136,7 @@ final class LoadMeterTest {
                 .isCloseTo((threads + 1) * (double) each + 100 * Math.exp(-1 / 3.0), within(0.5));
     }
 
-    /** This thread is the one that applies, from the first command that is timed on. */
+    /** Makes this thread the meter's apply thread, which takes effect with the first timed command. */
     private void becomeOwner() {
         for (int i = 0; i < 7; i++) {
             meter.applied(meter.beginApply(), 0);
@@ -202,7 +202,10 @@ final class LoadMeterTest {
         assertThat(reading.hotKeys().get(0).shareOfSlot()).isCloseTo(0.9, offset(0.03));
     }
 
-    /** Whoever learnt of the slot first would isolate it, though one key carries it. */
+    /**
+     * If the slot were reported before its keys, the planner would isolate the slot although a single key causes the
+     * load.
+     */
     @Test
     void aSlotThatCarriesMostIsToldTogetherWithItsKeys() {
         meter.roll(now, true);
@@ -254,7 +257,7 @@ final class LoadMeterTest {
         MeterReading child = right.roll(now, true);
         assertThat(left.slots()).containsExactly(110);
         assertThat(child.slots()).containsExactly(180);
-        // What was counted in the window of the split is not lost either.
+        // The counts of the window in which the split happened are preserved too.
         assertThat(left.writesPerSecond()).isCloseTo(300, within(0.1));
         assertThat(child.writesPerSecond()).isCloseTo(100, within(0.1));
         double steady = 400 * (1 - Math.exp(-60 / 30.0));

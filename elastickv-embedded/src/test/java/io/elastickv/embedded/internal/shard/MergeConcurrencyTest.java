@@ -37,8 +37,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Shards that are split and merged again under writes, while other threads read and checkpoints are written. Two keys
- * of each slot hold numbers whose sum never changes, and a key's version never goes back, whichever shard has it.
+ * Splits and merges shards under writes, while other threads read and write checkpoints. Two keys in each slot hold
+ * numbers with a constant sum. A key's version must never decrease, whichever shard owns the key.
  */
 class MergeConcurrencyTest {
 
@@ -84,7 +84,7 @@ class MergeConcurrencyTest {
                                 key(tag, 1), value(SUM - number, 7), Precondition.ALWAYS, ExpiryChange.NEVER, false)));
     }
 
-    /** The thread that applies to both shards. */
+    /** The thread that applies commands to both shards. */
     private final class Writer {
 
         private final Random random = new Random(7);
@@ -123,7 +123,7 @@ class MergeConcurrencyTest {
             }
         }
 
-        /** Splits the left shard, writes to both, and merges them again piece by piece. */
+        /** Splits the left shard, writes to both shards, and merges them again chunk by chunk. */
         void round(ShardStateMachine left, int child) throws Exception {
             long epoch = left.ownership().epoch();
             int border = 1 + random.nextInt(16383);
@@ -169,7 +169,7 @@ class MergeConcurrencyTest {
         }
     }
 
-    /** Both values of a tag, whose sum must be right; null if the shard does not own it. */
+    /** Reads both values of a hash tag and checks their sum. Returns null if the shard does not own the tag's slot. */
     private static List<StoredValue> pair(ShardStateMachine machine, int tag) {
         QueryResult result = machine.query(new Query.GetMany(List.of(key(tag, 0), key(tag, 1))), 0);
         if (result instanceof QueryResult.WrongShard) {

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The history of a watch while one shard takes in the other, piece by piece, and both are written. */
+/** Tests the history of a watch while one shard absorbs another chunk by chunk, and both shards receive writes. */
 final class MergedHistoryTest {
     private static final int SLOTS = 256;
     private static final int BORDER = 56;
@@ -124,7 +124,11 @@ final class MergedHistoryTest {
         final Shard right;
         long writes;
 
-        /** @param rebuilt whether the shards read their structures from the entries after each step */
+        /**
+         * Creates the two shards.
+         *
+         * @param rebuilt whether the shards rebuild their in-memory structures from the entries after each step
+         */
         Shards(boolean rebuilt, long leadOfRightLog) {
             nowMillis = 1_000;
             this.rebuilt = rebuilt;
@@ -187,7 +191,7 @@ final class MergedHistoryTest {
         }
     }
 
-    /** Goes on behind each single change, as one does that is restarted with its cursor. */
+    /** A watcher that resumes after every single change, like a client that restarts from its cursor. */
     private static final class Watcher {
         final Map<String, List<Long>> seen = new HashMap<>();
         final ChangePosition[] positions = new ChangePosition[SLOTS];

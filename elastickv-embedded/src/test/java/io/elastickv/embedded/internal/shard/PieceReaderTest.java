@@ -24,7 +24,7 @@ class PieceReaderTest {
         store.close();
     }
 
-    /** Slots in order that have a key of the tags from 0 to {@code tags - 1}. */
+    /** Writes one key for each hash tag from 0 to {@code tags - 1}, and returns the keys' slots in order. */
     private List<Integer> fill(int tags, int bytes) {
         store.beginCommand(1);
         IntStream.range(0, tags).forEach(tag -> {

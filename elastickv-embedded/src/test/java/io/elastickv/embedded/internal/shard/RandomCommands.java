@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** Commands on a few keys in a few slots, so that they meet often; biased towards what the model says is there. */
+/**
+ * Generates commands on a few keys in a few slots, so that the commands often conflict. The commands are biased towards
+ * the model's current contents.
+ */
 final class RandomCommands {
 
     private static final int TAGS = 5;

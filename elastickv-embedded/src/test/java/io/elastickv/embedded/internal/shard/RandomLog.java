@@ -21,14 +21,16 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** A random log that a machine has applied, with retries of sessions' commands, and what a model makes of it. */
+/** Applies a random log, including retries of client session commands, to a state machine and to a model. */
 final class RandomLog {
 
     private static final int FILLERS = 2_000;
 
     record Entry(long index, byte[] envelope, byte[] result) {}
 
-    /** All that can be seen of a machine's state, entries included that are expired but not removed. */
+    /**
+     * The complete observable state of a state machine, including entries that have expired but have not been removed.
+     */
     record Picture(
             long index,
             long logTimeMillis,
@@ -95,7 +97,7 @@ final class RandomLog {
             return new Sent(0, 0, 0, new Command.OpenSession("owner"));
         }
         if (what == 1 && random.nextInt(4) == 0) {
-            // Less than what is there, most often.
+            // The new limits are usually below the current usage.
             return new Sent(
                     0,
                     0,
@@ -108,7 +110,7 @@ final class RandomLog {
                             random.nextInt(10_000)));
         }
         if (what < 20 && !sent.isEmpty()) {
-            // Mostly one of the last.
+            // Usually retries one of the most recent commands.
             int back = 1 + random.nextInt(random.nextInt(4) == 0 ? sent.size() : Math.min(sent.size(), 10));
             return sent.get(sent.size() - back);
         }
@@ -155,7 +157,7 @@ final class RandomLog {
         return keys;
     }
 
-    /** On the apply thread. */
+    /** Returns the observable state of a state machine. Must be called on the apply thread. */
     Picture picture(ShardStateMachine of) {
         Map<String, String> found = new TreeMap<>();
         for (byte[] key : allKeys()) {
@@ -183,7 +185,7 @@ final class RandomLog {
                 ShardModelTest.scanAll(of, 100, 0));
     }
 
-    /** What can be read is what the model has: keys, values, versions, expiry times. */
+    /** Asserts that the readable keys, values, versions and expiry times match the model. */
     void assertThatModelIs(ShardStateMachine of, ShardModel expected) {
         for (byte[] key : allKeys()) {
             QueryResult read = of.query(new Query.Get(key), expected.timeMillis);
@@ -199,7 +201,10 @@ final class RandomLog {
         return copy;
     }
 
-    /** Every entry behind what {@code other} has applied gets the result that it had here. */
+    /**
+     * Applies to {@code other} all entries that it has not applied yet, and asserts that each entry has its original
+     * result.
+     */
     void replayOn(ShardStateMachine other) {
         long from = other.appliedIndex();
         for (Entry entry : entries) {

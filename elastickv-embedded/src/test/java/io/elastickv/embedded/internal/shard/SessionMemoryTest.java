@@ -8,12 +8,12 @@ import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a shard remembers of clients that write a burst without waiting for each answer, and go: by the heap that it
- * takes.
+ * Measures the heap that a shard uses for the sessions of clients that send a burst of writes without waiting for
+ * replies and then disappear.
  */
 class SessionMemoryTest {
 
-    /** 65,536 operations under way by default, over 8 shards. */
+    /** The default limit of 65,536 in-flight operations, divided among 8 shards. */
     private static final int BURST = 8_192;
 
     private static final int CLIENTS = 400;
@@ -34,7 +34,7 @@ class SessionMemoryTest {
             long id = ++index << 19;
             table.open(id, now++);
             for (long sequence = 1; sequence <= burst; sequence++) {
-                assertThat(table.begin(id, sequence, 1, now)).isNull(); // all were sent before the first answer
+                assertThat(table.begin(id, sequence, 1, now)).isNull(); // All were sent before the first reply.
                 table.finish(id, sequence, result.apply(++index));
             }
         }

@@ -73,7 +73,7 @@ class SessionTest {
         increment(session, 1, 1);
         increment(session, 2, 2);
         assertThat(increment(session, 1, 1)).isEqualTo(new OutcomeForgotten());
-        // A command given up by its owner, that arrives only now.
+        // A command that its client has abandoned arrives late.
         increment(session, 9, 8);
         assertThat(increment(session, 7, 1)).isEqualTo(new OutcomeForgotten());
         assertThat(shard.get("n")).isEqualTo("3");
@@ -113,7 +113,7 @@ class SessionTest {
         assertThat(table.begin(1, 1, 1, 20)).isNull();
         table.finish(1, 1, new Incremented(5));
         table.open(2, 21);
-        table.open(3, 22); // closes the first
+        table.open(3, 22); // Evicts the first session.
         SessionTable behind = new SessionTable(new SessionLimits(10, 1_000, 100, 1_000));
         behind.absorb(SessionTable.export(table.capture()), 23);
         for (SessionTable each : List.of(table, table.copy(), behind)) {
@@ -124,8 +124,8 @@ class SessionTest {
     }
 
     /**
-     * Before a merge one of two shards has applied a command and closed its session for want of room; the other has
-     * not.
+     * Before a merge, one of the two shards has applied a command and then evicted the command's session for lack of
+     * space. The other shard has not evicted the session.
      */
     @Test
     void whatOneOfTwoShardsHasClosedIsNotOpenAfterTheyAreMerged() {
@@ -149,7 +149,7 @@ class SessionTest {
     void whoIsOnlyIdleElsewhereStaysOpenInAMerge() {
         SessionTable other = new SessionTable(new SessionLimits(10, 1_000, 100, 1_000));
         other.open(2, 5);
-        other.open(3, 1_010); // closes the one before
+        other.open(3, 1_010); // Evicts the previous session.
         SessionTable table = new SessionTable(new SessionLimits(10, 1_000, 100, 1_000));
         table.open(1, 4);
         assertThat(table.begin(1, 1, 1, 1_003)).isNull();
@@ -223,8 +223,8 @@ class SessionTest {
     }
 
     /**
-     * What clients leave behind that have gone gives way; who goes on with what was forgotten hears so, and applies
-     * nothing.
+     * The stored results of departed clients are evicted. A client that retries a command whose result was evicted is
+     * notified, and the command is not applied.
      */
     @Test
     void resultsOfSessionsUsedLongestAgoGiveWayToOthers() {
@@ -257,7 +257,9 @@ class SessionTest {
         assertThat(table.begin(1, 4_900, 1, 0)).isEqualTo(new Incremented(4_900));
     }
 
-    /** A node of the first version and a new one remember alike until the log says otherwise. */
+    /**
+     * A node of the first version and a current node must retain the same results until a log entry changes the limits.
+     */
     @Test
     void limitsComeIntoForceByTheLog() {
         long session = open();
@@ -287,7 +289,10 @@ class SessionTest {
         assertThat(increment(session, 1, 1)).isEqualTo(new SessionUnknown());
     }
 
-    /** The last command of a session that nobody will use again: it acknowledges all others. */
+    /**
+     * Simulates the last command of a session that will not be used again. That command acknowledges all earlier
+     * commands.
+     */
     @Test
     void aCommandWithoutAnEffectLetsGoOfAllBefore() {
         long session = open();
@@ -312,7 +317,7 @@ class SessionTest {
         }
     }
 
-    /** Many clients whose messages are repeated and reordered, against a map that remembers everything. */
+    /** Compares many clients, whose messages are duplicated and reordered, with a model that never forgets a result. */
     @RepeatedTest(3)
     void retriesAreExactlyOnce() {
         long seed = System.nanoTime();

@@ -28,7 +28,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Readers beside the apply thread: what they see is the state between two commands. */
+/**
+ * Tests readers that run concurrently with the apply thread. A reader must always see the state between two commands.
+ */
 class ShardConcurrencyTest {
 
     private static final long RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
@@ -44,7 +46,7 @@ class ShardConcurrencyTest {
         assertThat(threads.awaitTermination(20, TimeUnit.SECONDS)).isTrue();
     }
 
-    /** Runs the readers until the writer has had its time, and returns what they counted. */
+    /** Runs the readers until the writer's time is up, and returns the readers' total count. */
     private long run(Runnable writer, Callable<Long> reader) throws Exception {
         List<Future<Long>> results = new ArrayList<>();
         for (int i = 0; i < READERS; i++) {
@@ -65,7 +67,9 @@ class ShardConcurrencyTest {
         return sum;
     }
 
-    /** A value whose every byte follows from its first eight, so that a mixture of two is noticed. */
+    /**
+     * Returns a value that is derived entirely from its first eight bytes, so that a mixture of two values is detected.
+     */
     private static byte[] checked(long stamp, int length) {
         byte[] value = new byte[length];
         ByteBuffer buffer = ByteBuffer.wrap(value);
@@ -119,7 +123,10 @@ class ShardConcurrencyTest {
         }
     }
 
-    /** What is cleared makes room for others that are alike: nobody may take a piece of theirs for one of its own. */
+    /**
+     * Clearing frees chunks that similar values then reuse. A reader must never mistake a chunk of another value for a
+     * chunk of its own.
+     */
     @ParameterizedTest
     @EnumSource(StorageEngine.class)
     void longValuesAreThoseOfTheirKeysWhileEverythingIsClearedAgainAndAgain(StorageEngine engine) throws Exception {
@@ -149,7 +156,9 @@ class ShardConcurrencyTest {
         }
     }
 
-    /** The batch moves a unit from one key to the other; a reader that sees the sum change saw half of it. */
+    /**
+     * The batch moves one unit from one key to the other. A reader that sees a different sum has seen half of a batch.
+     */
     @ParameterizedTest
     @EnumSource(StorageEngine.class)
     void readersSeeAllOfABatchOrNothing(StorageEngine engine) throws Exception {
@@ -177,7 +186,7 @@ class ShardConcurrencyTest {
                         sum += ByteBuffer.wrap(value.value()).getLong() / 31;
                     }
                     assertThat(sum).isEqualTo(2_000);
-                    // One after the other: the second read must not be older than the first.
+                    // The reads are sequential, so the second read must not be older than the first.
                     long second = first(shard, keys.get(1));
                     long first = first(shard, keys.get(0));
                     assertThat(first + second).isLessThanOrEqualTo(2_000);
@@ -195,8 +204,8 @@ class ShardConcurrencyTest {
     }
 
     /**
-     * Keys that stay are in every scan, whatever happens to the others; maps grow, move entries and are cleared
-     * meanwhile.
+     * Every scan must return the keys that exist throughout the scan, even while maps grow, move entries and are
+     * cleared.
      */
     @ParameterizedTest
     @EnumSource(StorageEngine.class)
@@ -212,7 +221,7 @@ class ShardConcurrencyTest {
             }
             Runnable writer = () -> {
                 if (random.nextBoolean()) {
-                    // Rewritten with another length: it moves within its map, or to the next one.
+                    // A value of a different length moves the entry within its map or to the next map.
                     shard.put("stay" + random.nextInt(3_000), "x".repeat(random.nextInt(600)));
                 } else if (random.nextBoolean()) {
                     shard.put("go" + random.nextInt(5_000), "y".repeat(random.nextInt(100)));
@@ -283,7 +292,7 @@ class ShardConcurrencyTest {
                 }
                 return found;
             });
-            // Whatever happened meanwhile, nothing that is due is overlooked afterwards.
+            // After all concurrent changes, every expired entry must still be found.
             shard.nowMillis += 1_000;
             while (true) {
                 List<byte[]> expired = shard.machine.collectExpired(shard.nowMillis, 100);

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Prints what operations and entries cost: a main, not a test. Arguments: engine, keys, replicas of each shard, slots
- * per bucket, initial entries.
+ * A program, not a test, that prints the cost of operations and entries. The arguments are the storage engine, the
+ * number of keys, the replicas per shard, the slots per bucket and the initial number of entries.
  */
 final class ShardCosts {
 
@@ -152,7 +152,7 @@ final class ShardCosts {
                 .getThreadAllocatedBytes(Thread.currentThread().getId());
     }
 
-    /** Others may use the machine too. */
+    /** Returns this thread's CPU time, which excludes the work of other processes on the machine. */
     private static long cpuNanos() {
         return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     }

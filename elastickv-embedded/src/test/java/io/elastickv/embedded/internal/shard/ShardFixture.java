@@ -14,7 +14,7 @@ import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 
-/** A machine that owns all slots, with a log position and a clock that tests move. */
+/** A state machine that owns all slots, with a log index and a clock that tests control. */
 final class ShardFixture implements AutoCloseable {
 
     static final StorageOptions SMALL = new StorageOptions(2048, 64, 2, 64);

@@ -18,7 +18,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What a shard should do, written as simply as possible: a sorted map from which the expired entries go first of all.
+ * The simplest possible reference implementation of a shard: a sorted map that removes expired entries before each
+ * command.
  */
 final class ShardModel {
 
@@ -175,7 +176,7 @@ final class ShardModel {
         return new CommandResult.BatchDone(true, results);
     }
 
-    /** Null: the time has come already. */
+    /** Returns the new expiry time, or null if that time has already passed. */
     private Long expiry(ExpiryChange change, StoredValue old) {
         if (change instanceof ExpiryChange.Never) {
             return 0L;

@@ -25,7 +25,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.RepeatedTest;
 
 /**
- * Machines of different storage and layout, and a trivial model, given the same random log: nobody can tell them apart.
+ * Applies the same random log to a simple model and to state machines with different storage engines and layouts. All
+ * of them must behave identically.
  */
 class ShardModelTest {
 
@@ -55,8 +56,8 @@ class ShardModelTest {
                 for (ShardStateMachine machine : machines) {
                     CommandResult result = machine.apply(index, entry.clone());
                     if (command instanceof Command.EvictExpired) {
-                        // The model drops what is expired at once, machines when they meet it; those agree with each
-                        // other.
+                        // The model removes expired entries immediately, but the state machines remove them only on
+                        // access. The state machines are therefore compared with each other.
                         expected =
                                 ResultCodec.encode(machines.get(0) == machine ? result : ResultCodec.decode(expected));
                     }

@@ -88,7 +88,7 @@ class ShardStateMachineTest {
                     .isEqualTo(new QueryResult.NeedsTime(1_100));
             assertThat(shard.machine.query(new Query.Get(b("a")), Long.MIN_VALUE))
                     .isNotEqualTo(new QueryResult.Value(null));
-            // A leader whose clock is behind proposes it: the log's time moves all the same.
+            // The log time advances even though the proposing leader's clock is behind.
             shard.apply(new Command.AdvanceTime(1_100));
             assertThat(shard.machine.logTimeMillis()).isEqualTo(1_100);
             assertThat(shard.machine.query(new Query.Get(b("a")), 1_200)).isEqualTo(new QueryResult.Value(null));

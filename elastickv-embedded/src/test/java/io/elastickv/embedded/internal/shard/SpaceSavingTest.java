@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The bounds of the paper, fading, and sampling. */
+/** Tests the error bounds from the Space-Saving paper, the decay of counts, and sampling. */
 final class SpaceSavingTest {
 
     private final SpaceSaving sketch = new SpaceSaving();
@@ -29,7 +29,7 @@ final class SpaceSavingTest {
             Map<String, Integer> truth = new HashMap<>();
             int total = 10_000;
             for (int i = 0; i < total; i++) {
-                // Zipf-like: key number n with a probability of about 1/n.
+                // A Zipf-like distribution, in which key n has a probability roughly proportional to 1/n.
                 String key = "k" + (int) Math.exp(random.nextDouble() * Math.log(5_000));
                 truth.merge(key, 1, Integer::sum);
                 any.offer(key.getBytes(UTF_8));

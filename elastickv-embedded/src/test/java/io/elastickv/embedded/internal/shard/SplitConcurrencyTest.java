@@ -45,9 +45,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Shards that split under load, each with a thread that writes and now and then takes a checkpoint, while others read
- * and scan. Two keys of each slot hold numbers whose sum never changes: a reader that sees another has seen half of a
- * write, or that of one side with that of another.
+ * Splits shards under load. Each shard has a thread that writes and occasionally takes a checkpoint, while other
+ * threads read and scan. Two keys in each slot hold numbers with a constant sum. A reader that sees a different sum has
+ * seen half of a write, or has mixed values from both sides of a split.
  */
 class SplitConcurrencyTest {
 
@@ -109,7 +109,7 @@ class SplitConcurrencyTest {
             start(() -> read(new Random(seed)));
         }
         start(this::scan);
-        // Not by the clock alone: a busy machine takes longer for as many splits.
+        // Also waits for the number of splits, because a busy machine needs more time for them.
         long begin = System.nanoTime();
         while (System.nanoTime() - begin < RUN_NANOS
                 || (splits.get() < SPLITS && System.nanoTime() - begin < 4 * RUN_NANOS)) {
@@ -130,7 +130,7 @@ class SplitConcurrencyTest {
         assertThat(checkpoints.get()).isGreaterThan(3);
         for (ShardStateMachine machine : machines.values()) {
             while (machine.tidyUp(1_000)) {
-                // until every entry is in a bucket of its shard alone
+                // Continues until no entry is in a bucket that two shards share.
             }
         }
         for (int tag = 0; tag < TAGS; tag++) {
@@ -172,7 +172,7 @@ class SplitConcurrencyTest {
                                 false)))));
     }
 
-    /** The apply thread of a shard. */
+    /** Runs the apply thread of a shard. */
     private void own(ShardStateMachine machine, int shard, long firstEpoch, int firstSlot, StorageEngine engine)
             throws Exception {
         SplittableRandom random = new SplittableRandom(shard);
@@ -235,7 +235,7 @@ class SplitConcurrencyTest {
         }
     }
 
-    /** Both values of a tag, whose sum must be right; null if the shard does not own it. */
+    /** Reads both values of a hash tag and checks their sum. Returns null if the shard does not own the tag's slot. */
     private static List<StoredValue> pair(ShardStateMachine machine, int tag) {
         QueryResult result = machine.query(new Query.GetMany(List.of(key(tag, 0), key(tag, 1))), 0);
         if (result instanceof QueryResult.WrongShard) {
@@ -271,7 +271,7 @@ class SplitConcurrencyTest {
         }
     }
 
-    /** No key is ever deleted, so each is in every scan. */
+    /** Scans repeatedly. No key is ever deleted, so every scan must return every key. */
     private void scan() {
         int scanId = 0;
         while (!stop.get()) {

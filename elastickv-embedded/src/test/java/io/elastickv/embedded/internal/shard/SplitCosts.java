@@ -14,8 +14,9 @@ import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.Arrays;
 
 /**
- * Prints how long a split holds up the writes of a large shard, and what the writes after it cost: a main, not a test.
- * Arguments: engine, keys, slots per bucket (16384: all keys are in the bucket that is divided).
+ * A program, not a test, that prints how long a split blocks the writes of a large shard, and the cost of the writes
+ * after the split. The arguments are the storage engine, the number of keys and the slots per bucket. With 16384 slots
+ * per bucket, all keys are in the bucket that is divided.
  */
 final class SplitCosts {
 

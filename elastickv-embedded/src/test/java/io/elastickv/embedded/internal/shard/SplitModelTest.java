@@ -16,13 +16,13 @@ import java.util.TreeMap;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Random commands, retries, splits, merges, checkpoints in the middle, and restarts, against a model. */
+/** Compares random commands, retries, splits, merges, concurrent checkpoints and restarts with a model. */
 class SplitModelTest {
 
     private static final byte[] CONFIGURATION = "who".getBytes(UTF_8);
     private static final int SHARDS = 12;
 
-    /** A checkpoint of a shard being written, and what it must have. */
+    /** A checkpoint in progress and its expected contents. */
     private record Writing(
             int shard,
             StateCapture capture,
@@ -53,7 +53,7 @@ class SplitModelTest {
             int what = world.random.nextInt(100);
             if (what < 2 && world.shards.size() < SHARDS) {
                 for (int splits = 1 + world.random.nextInt(3); splits > 0; splits--) {
-                    world.splitSome(); // the later ones divide what is being divided
+                    world.splitSome(); // Later splits divide buckets that are still being divided.
                 }
             } else if (what < 4) {
                 world.mergeSome();
@@ -102,7 +102,7 @@ class SplitModelTest {
                 SplitWorld.picture(machine));
     }
 
-    /** Goes on with what is being written; returns how many checkpoints were complete, and had what they should. */
+    /** Advances the checkpoints in progress, and returns how many of them were completed and verified. */
     private static int step(SplitWorld world, Map<Integer, Writing> writing, StorageEngine engine) throws Exception {
         int compared = 0;
         for (Writing one : List.copyOf(writing.values())) {
@@ -110,7 +110,7 @@ class SplitModelTest {
             try {
                 more = one.write().step();
             } catch (CaptureFailedException deleted) {
-                // What it should have is gone: merged shards are freed by a thread of their own.
+                // The expected contents are gone, because a separate thread frees merged shards.
                 writing.remove(one.shard());
                 one.write().abandon();
                 one.capture().close();
@@ -129,7 +129,7 @@ class SplitModelTest {
         return compared;
     }
 
-    /** Loads it in place of an empty state and replays what came after, splits included. */
+    /** Loads the checkpoint into an empty state machine, and replays the later log entries, including splits. */
     private static void assertIsWhatWasCaptured(
             SplitWorld world, Writing one, CheckpointManifest manifest, StorageEngine engine) throws Exception {
         ShardStateMachine machine =

@@ -32,8 +32,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Shards that split at random, each with a random log, a model, and two replicas of different storage which must agree
- * in all that can be seen.
+ * Simulates shards that split at random. Each shard has a random log, a model, and two replicas with different storage,
+ * which must have the same observable state.
  */
 final class SplitWorld implements AutoCloseable {
 
@@ -41,7 +41,9 @@ final class SplitWorld implements AutoCloseable {
 
     record Entry(long index, byte[] envelope, byte[] result) {}
 
-    /** All that can be seen of a machine's state, entries included that are expired but not removed. */
+    /**
+     * The complete observable state of a state machine, including entries that have expired but have not been removed.
+     */
     record Picture(
             long index,
             long logTimeMillis,
@@ -52,7 +54,7 @@ final class SplitWorld implements AutoCloseable {
 
     private record Sent(long session, long sequence, long ackedBelow, Command command, byte[] result) {}
 
-    /** A replica of every shard there is, made by the splits in the logs. */
+    /** One replica of every shard. The splits in the logs create the replicas. */
     static final class Replicas implements SplitHost, AutoCloseable {
 
         final Map<Integer, ShardStateMachine> machines = new TreeMap<>();
@@ -82,18 +84,18 @@ final class SplitWorld implements AutoCloseable {
         }
     }
 
-    /** Slots on their way. */
+    /** Slots that are being transferred to another shard. */
     private record Given(
             OwnershipCommand.GiveSlots command, Shard to, Map<String, StoredValue> entries, boolean absorbed) {}
 
-    /** What is known of a shard. */
+    /** The expected state of a shard. */
     static final class Shard {
 
         final int id;
         final ShardModel model;
         final RandomCommands commands;
         final List<Entry> log = new ArrayList<>();
-        /** Those it knows. */
+        /** The client sessions that the shard knows. */
         final Set<Long> sessions = new TreeSet<>();
 
         final Map<Long, Long> floors = new HashMap<>();
@@ -102,9 +104,9 @@ final class SplitWorld implements AutoCloseable {
         SlotRanges owned;
         long index;
         long versionOffset;
-        /** What it gave away and has not deleted; and whom it is given to. */
+        /** The slots that the shard has handed over but not yet deleted, and their recipient. */
         Given given;
-        /** It is to take slots in. */
+        /** Whether the shard is the recipient of a pending slot transfer. */
         boolean isTaking;
 
         Shard(int id, long epoch, SlotRanges owned, long index, ShardModel model, Random random) {
@@ -126,7 +128,7 @@ final class SplitWorld implements AutoCloseable {
     final Replicas first;
     final Replicas second;
     final Map<Integer, Shard> shards = new TreeMap<>();
-    /** A client numbers its commands, whichever shard gets them. */
+    /** The sequence number of each client session. A client uses one sequence for all shards. */
     private final Map<Long, Long> sequences = new HashMap<>();
 
     int merged;
@@ -149,7 +151,7 @@ final class SplitWorld implements AutoCloseable {
         return all.get(random.nextInt(all.size()));
     }
 
-    /** Applies the next entry of some shard. */
+    /** Applies the next entry to a random shard. */
     void applyNext() {
         Shard shard = anyShard();
         clock += random.nextInt(4) == 0 ? random.nextInt(10) : 0;
@@ -217,7 +219,7 @@ final class SplitWorld implements AutoCloseable {
         }
     }
 
-    /** What a shard answers for the keys alone; null if it does what is asked. */
+    /** Returns the rejection that the command's keys alone cause, or null if the shard accepts the keys. */
     private static CommandResult refusal(Shard shard, Command command) {
         List<byte[]> keys = new ArrayList<>();
         if (command instanceof Command.Put put) {
@@ -297,7 +299,7 @@ final class SplitWorld implements AutoCloseable {
         return keys;
     }
 
-    /** Splits some shard somewhere, often at or behind the slot of a key. */
+    /** Splits a random shard at a random slot, which is often at or directly after the slot of a key. */
     void splitSome() {
         Shard shard = anyShard();
         if (shard.isTaking || shard.owned.isEmpty()) {
@@ -337,7 +339,7 @@ final class SplitWorld implements AutoCloseable {
         shards.put(child, made);
     }
 
-    /** Takes the next step of some merge, or begins one; every step is sometimes taken twice. */
+    /** Performs the next step of a merge, or starts a merge. Any step may be performed twice. */
     void mergeSome() {
         for (Shard right : shards.values()) {
             Given given = right.given;
@@ -437,7 +439,10 @@ final class SplitWorld implements AutoCloseable {
         return new OwnershipCommand.AbsorbSlots(right.id, give.epoch(), give.first(), give.last(), piece);
     }
 
-    /** Returns the last part of one or more; perhaps after others of an attempt that went no further. */
+    /**
+     * Sends all parts of a merge chunk except the last part, and returns the last part. May first send the parts of
+     * abandoned attempts.
+     */
     private Command allButTheLastPart(Shard left, Shard right, OwnershipCommand.GiveSlots give, Piece piece) {
         for (long attempt = random.nextInt(3); ; attempt--) {
             List<Piece> parts = PieceParts.of(piece, 1 + random.nextInt(100));
@@ -475,7 +480,7 @@ final class SplitWorld implements AutoCloseable {
         }
     }
 
-    /** Both replicas of every shard are what the model says and equal in all that can be seen. */
+    /** Asserts that both replicas of every shard match the model and have the same observable state. */
     void check() {
         for (Shard shard : shards.values()) {
             assertModel(shard, first.of(shard));
@@ -520,7 +525,7 @@ final class SplitWorld implements AutoCloseable {
         return keys;
     }
 
-    /** On the apply thread. */
+    /** Returns the observable state of a state machine. Must be called on the apply thread. */
     static Picture picture(ShardStateMachine of) {
         Map<String, String> found = new TreeMap<>();
         List<Integer> slotSizes = new ArrayList<>();
@@ -548,8 +553,8 @@ final class SplitWorld implements AutoCloseable {
     }
 
     /**
-     * Replays the log of a shard behind what a replica has applied, and those of all shards that it splits off on the
-     * way.
+     * Replays the entries that the shard's replica has not applied yet, and the logs of all shards that those entries
+     * split off.
      */
     void replay(Replicas replicas, int shard) {
         ShardStateMachine machine = replicas.machines.get(shard);

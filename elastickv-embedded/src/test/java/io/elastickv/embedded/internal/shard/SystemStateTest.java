@@ -133,7 +133,7 @@ final class SystemStateTest {
         return ((SlotAnswer.Changes) machine.query(query, now)).parts().get(0).changes();
     }
 
-    /** A new epoch makes a replica read its structures from the entries, as a restart does. */
+    /** A new epoch makes a replica rebuild its in-memory structures from the entries, as a restart does. */
     @Test
     void aReplicaThatIsRebuiltAgainAndAgainStaysLikeOneThatIsNot() {
         SplittableRandom random = new SplittableRandom(1);

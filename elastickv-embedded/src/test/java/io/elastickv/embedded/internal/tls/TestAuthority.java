@@ -42,8 +42,8 @@ public final class TestAuthority {
     }
 
     /**
-     * Writes {@code tls.crt} and {@code tls.key} for a host, which is a name or an IPv4 address; expired if
-     * {@code validity} is negative.
+     * Writes {@code tls.crt} and {@code tls.key} for a host name or an IPv4 address. A negative {@code validity}
+     * produces an expired certificate.
      */
     public void issue(Path directory, String subject, String host, Duration validity)
             throws GeneralSecurityException, IOException {
@@ -70,7 +70,7 @@ public final class TestAuthority {
                         .collect(Collectors.joining()));
     }
 
-    /** Of the files that were written there. */
+    /** Returns the TLS settings that use the files in {@code directory}. */
     public static Tls tls(Path directory) {
         return Tls.pem(directory.resolve("tls.crt"), directory.resolve("tls.key"), directory.resolve("ca.crt"));
     }

@@ -22,7 +22,10 @@ class ControlProtocolTest {
                 0);
     }
 
-    /** Its leader remembers what it acknowledged; whoever looks at the lag would stop the next node. */
+    /**
+     * The leader still remembers the entries that the lost replica acknowledged. An operator who trusted the resulting
+     * lag would stop the next node too early.
+     */
     @Test
     void aReplicaWhoseDirectoryIsLostHasNothing() {
         assertThat(ControlProtocol.kept(acknowledged(70, true), false, 70)).isEqualTo(70);

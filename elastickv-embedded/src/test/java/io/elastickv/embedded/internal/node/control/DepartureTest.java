@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.node.base.Peers;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** What the others make of a node that says that it is being closed. */
+/** Tests how nodes treat a peer that announces that it is closing. */
 class DepartureTest {
 
     private final AtomicLong millis = new AtomicLong(1_000);
@@ -31,7 +31,7 @@ class DepartureTest {
         peers.reachable("n2", true);
         peers.leaves("n2");
         peers.reachable("n2", false);
-        peers.leaves("n2"); // this was late
+        peers.leaves("n2"); // This announcement arrives late.
         peers.reachable("n2", true);
         assertThat(peers.isUp("n2")).isTrue();
     }

@@ -94,7 +94,7 @@ class ReplicaProtocolTest {
             try {
                 assertThat(decoder.apply(ByteBuffer.wrap(bytes))).isNotNull();
             } catch (IllegalArgumentException expected) {
-                // Refused, as it may be.
+                // Rejecting the input is correct.
             } catch (RuntimeException e) {
                 throw new AssertionError("seed " + seed, e);
             }

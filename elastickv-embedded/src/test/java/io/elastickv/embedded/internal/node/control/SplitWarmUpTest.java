@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class SplitWarmUpTest {
 
-    /** In a node nobody would notice, but for the time that callers wait for the first split. */
+    /** In a real node, a failed warm-up would be visible only as a longer wait during the first split. */
     @ParameterizedTest
     @EnumSource
     void whatIsRehearsedWorks(StorageEngine storage, @TempDir Path directory) {

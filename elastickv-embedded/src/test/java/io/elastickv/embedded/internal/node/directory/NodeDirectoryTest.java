@@ -79,7 +79,7 @@ class NodeDirectoryTest {
             directory.leave(layout);
             assertThat(directory.hasLeft(layout)).isFalse();
         }
-        // A crash in the middle of it.
+        // Simulates a crash while the files are being moved aside.
         Path aside = directory().resolve("left-" + layout.clusterIdText());
         Files.createDirectory(aside);
         Files.move(directory().resolve("node"), aside.resolve("node"));
@@ -131,7 +131,7 @@ class NodeDirectoryTest {
         assertThatIllegalStateException()
                 .isThrownBy(() -> NodeDirectory.open(directory(), "n2"))
                 .withMessageContaining("belongs to node n1, this node is named n2");
-        // And the refusal does not keep the lock.
+        // The refused attempt must release the lock.
         open().close();
     }
 
@@ -173,7 +173,7 @@ class NodeDirectoryTest {
         open().close();
     }
 
-    /** The text of the file, changed and with a good checksum. */
+    /** Returns the file's text with the replacement applied and a valid checksum. */
     private static String sealed(Path file, String expression, String replacement) throws IOException {
         String text = Files.readString(file);
         return CheckedText.seal(text.substring(0, text.lastIndexOf("crc32c=")).replaceAll(expression, replacement));
@@ -206,7 +206,7 @@ class NodeDirectoryTest {
             ClusterLayout layout = layout(directory.nodeId());
             assertThat(directory.replicas(layout)).isNull();
             HeldReplicas replicas = HeldReplicas.atTheStart(layout, "n1", directory.nodeId());
-            assertThat(replicas.held()).hasSize(8 + 1); // with the catalog's
+            assertThat(replicas.held()).hasSize(8 + 1); // Includes the catalog's replica.
             directory.saveReplicas(replicas.without(3, 5));
             assertThat(directory.replicas(layout)).isEqualTo(replicas.without(3, 5));
         }
@@ -312,7 +312,7 @@ class NodeDirectoryTest {
     @Test
     void aDirectoryThatCannotBeWrittenIsRefusedAndLeftUnlocked() throws IOException {
         open().close();
-        // A directory in the place of the file to be written; permissions would not keep a superuser out.
+        // Blocks the write with a directory of the same name, because permissions would not stop root.
         Path obstacle = Files.createDirectory(directory().resolve("node.tmp"));
         assertRefused("dataDirectory = " + directory(), "can write to");
         Files.delete(obstacle);

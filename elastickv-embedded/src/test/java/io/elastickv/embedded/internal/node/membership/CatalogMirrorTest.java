@@ -32,7 +32,7 @@ class CatalogMirrorTest {
         assertThat(told).containsExactly("0 to 1");
     }
 
-    /** Who asked for a split and sees it done must find the new shard in the routes, which a listener keeps. */
+    /** A caller that sees its split as finished must find the new shard in the routes, which a listener updates. */
     @Test
     void aRevisionIsFollowedOnceAllListenersHaveHeardOfIt() {
         mirror.onChange(

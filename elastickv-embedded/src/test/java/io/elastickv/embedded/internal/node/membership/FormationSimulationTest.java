@@ -28,11 +28,15 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /**
- * All nodes of a cluster start again and again, in any order, on a slow network, some after a crash, some without their
- * directories; those that have theirs take their time to read it. As long as one directory is left nobody may be in
- * another cluster than that one's, and in the end all are in it, or in a new one if the last directory was lost. Some
- * clusters have grown: then all who formed them may lose their directories, one alone or several, while one that joined
- * later is up. Time is virtual, and everything follows from the seed.
+ * Simulates repeated restarts of all nodes of a cluster, in any order and on a slow network. Some nodes restart after a
+ * crash, and some have lost their directories. Nodes that have their directories are slow to read them.
+ *
+ * <p>As long as one directory survives, no node may belong to any cluster other than that directory's cluster. In the
+ * end, all nodes must be in that cluster, or in a new cluster if the last directory was lost. Some simulated clusters
+ * have grown. In those clusters, all founding nodes (one or several) may lose their directories while a node that
+ * joined later is running.
+ *
+ * <p>Time is virtual, and the seed determines the whole run.
  */
 class FormationSimulationTest {
 
@@ -40,7 +44,7 @@ class FormationSimulationTest {
     private static final int RESTARTS = 6;
     private static final long POLL_MILLIS = 100;
     private static final long GOSSIP_MILLIS = 1_000;
-    /** How often a node looks for the members that it knows, at least. */
+    /** The maximum interval at which a node contacts the members that it knows. */
     private static final int PING_MILLIS = 300;
 
     private static final int UNREACHABLE_MILLIS = 1_000;
@@ -68,7 +72,7 @@ class FormationSimulationTest {
 
     private record Event(long at, long order, Runnable task) {}
 
-    /** What survives a crash. */
+    /** The state that survives a crash. */
     private static final class Directory {
         final String nodeId;
 
@@ -87,7 +91,7 @@ class FormationSimulationTest {
         private final PriorityQueue<Event> events =
                 new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
         private final List<PeerAddress> addresses;
-        /** How many form the cluster; the others have joined it since. */
+        /** The number of founding nodes. The other nodes joined later. */
         private final int seeds;
 
         private final Directory[] directories;
@@ -163,7 +167,7 @@ class FormationSimulationTest {
         }
 
         private void startAll() {
-            // Who has no directory can only be told by somebody who is there.
+            // A node without a directory can learn about the cluster only from a running node.
             boolean seedsLost =
                     cluster != null && IntStream.range(0, seeds).allMatch(i -> directories[i].layout == null);
             int witness = seedsLost ? seeds + random.nextInt(members - seeds) : -1;
@@ -171,8 +175,8 @@ class FormationSimulationTest {
                 int node = i;
                 later(i == witness ? 0 : 1 + random.nextInt(random.nextBoolean() ? 50 : 5_000), () -> start(node));
                 if (cluster != null && i != witness && random.nextInt(4) == 0) {
-                    // Once more, without notice. Not at the very first start: a formation that loses a member waits for
-                    // it.
+                    // Restarts the node again without warning. The very first start is exempt, because cluster
+                    // formation waits for a member that disappears.
                     later(random.nextInt(8_000), () -> {
                         if (running[node] != null) {
                             stop(node);
@@ -183,7 +187,7 @@ class FormationSimulationTest {
             }
         }
 
-        /** Any of the directories, seldom all. */
+        /** Deletes a random selection of the directories, and only rarely all of them. */
         private void loseSome() {
             if (seeds < members) {
                 boolean all = random.nextBoolean();
@@ -207,7 +211,9 @@ class FormationSimulationTest {
             }
         }
 
-        /** The others know by then that there was a cluster, but nothing of what was in it. */
+        /**
+         * Deletes the last directory. By then, the other nodes know that a cluster existed, but have none of its data.
+         */
         private void loseTheLast(int node) {
             boolean isLast = IntStream.range(0, directories.length)
                     .allMatch(i -> (i == node) == (directories[i].layout != null));
@@ -231,7 +237,7 @@ class FormationSimulationTest {
             running[node] = null;
         }
 
-        /** A node has become part of this one. */
+        /** Records that a node has become a member of the cluster with this layout. */
         void entered(int node, ClusterLayout layout) {
             if (cluster == null) {
                 cluster = layout.clusterIdText();
@@ -241,7 +247,7 @@ class FormationSimulationTest {
                     .isEqualTo(cluster);
         }
 
-        /** A call that takes its time, or gets lost, on either way. */
+        /** Simulates an RPC whose request and reply can each be delayed or lost. */
         void call(RunningNode from, PeerAddress to, byte[] payload, long timeoutNanos, RpcCallback callback) {
             boolean[] ended = {false};
             later(timeoutNanos / 1_000_000, () -> end(from, ended, () -> callback.failure(RpcFailure.NO_ANSWER)));
@@ -270,7 +276,10 @@ class FormationSimulationTest {
         }
     }
 
-    /** A node from its start to its end: what {@code EmbeddedNode} does until it takes part, without replicas. */
+    /**
+     * One run of a node. Simulates the steps of {@code EmbeddedNode} until the node participates in a cluster, without
+     * replicas.
+     */
     private static final class RunningNode implements Greeting.Members {
 
         private final World world;
@@ -321,7 +330,7 @@ class FormationSimulationTest {
                     .toList();
         }
 
-        /** Looks for the members that it knows. */
+        /** Contacts the members that this node knows. */
         private void ping() {
             if (!ended) {
                 for (int i = 0; i < world.members; i++) {
@@ -341,7 +350,7 @@ class FormationSimulationTest {
             ClusterLayout known = directory.layout;
             if (known != null) {
                 ping();
-                // The replicas are being made meanwhile.
+                // The delay simulates the creation of the replicas.
                 world.later(world.random.nextInt(10_000), () -> enter(known));
                 return;
             }

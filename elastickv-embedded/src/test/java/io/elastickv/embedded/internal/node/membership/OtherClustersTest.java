@@ -39,7 +39,7 @@ class OtherClustersTest {
                 .isFalse();
     }
 
-    /** Otherwise a node that has come back could be drawn to and fro between two clusters. */
+    /** Otherwise, a node that has returned could keep switching between two clusters. */
     @Test
     void whoHasComeBackToItsClusterStaysThere() {
         ClusterLayout own = layout(new Member("n1", "h", 7801, "lost"), new Member("n2", "h", 7802, "id2"))

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** The bytes of {@link AdminProtocol} and {@link JoinProtocol}. */
+/** Tests the encodings of {@link AdminProtocol} and {@link JoinProtocol}. */
 class AdminMessagesTest {
 
     private static final Join JOIN =

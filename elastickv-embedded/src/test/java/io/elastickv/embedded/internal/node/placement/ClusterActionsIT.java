@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** What the driver asks of groups when its own knowledge of them is old, or gone. */
+/** Tests the placement driver's requests to groups when its information about those groups is stale or missing. */
 final class ClusterActionsIT {
 
     private static final int SHARD = 1;
@@ -36,7 +36,7 @@ final class ClusterActionsIT {
         return route;
     }
 
-    /** What the driver does, if it knows who leads. */
+    /** Returns the actions of a placement driver that knows the leader. */
     private static ClusterActions askedOf(EmbeddedNode leader) {
         return new ClusterActions(shard -> ledBy(leader.name()), leader.control(), shard -> List.of(), Waiting.REAL);
     }
@@ -58,7 +58,7 @@ final class ClusterActionsIT {
         }
     }
 
-    /** As that of a shard that was merged away, which still has to drop what it gave. */
+    /** For example, a shard that was merged away has no route, but must still delete the data that it handed over. */
     @Test
     void aGroupWithoutARouteIsFoundThroughItsReplicas() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(3).shards(2).startAndAwaitReady()) {
@@ -74,7 +74,7 @@ final class ClusterActionsIT {
         }
     }
 
-    /** Nobody serves them meanwhile, so that does not wait for another request. */
+    /** No shard serves the slots during the transfer, so the transfer must not wait for another request. */
     @Test
     void whatIsGivenIsTakenInAtOnce() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady()) {
@@ -91,7 +91,7 @@ final class ClusterActionsIT {
         }
     }
 
-    /** Otherwise what was given up could happen later: slots would be given away that nobody takes in. */
+    /** Without fencing, an aborted step could run later and hand over slots that no shard absorbs. */
     @Test
     void whatIsFencedOffHappensNoMore() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady()) {
@@ -130,7 +130,7 @@ final class ClusterActionsIT {
         }
     }
 
-    /** It was made for a leader that was lost before the group had it as a member. */
+    /** The replica was created for a leader that failed before the replica was added to the group. */
     @Test
     void aReplicaThatNeverBecameAMemberIsDeleted() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(4).shards(2).startAndAwaitReady()) {
@@ -165,7 +165,7 @@ final class ClusterActionsIT {
         return ReplicaProtocol.Made.decode(ByteBuffer.wrap(Objects.requireNonNull(answer)));
     }
 
-    /** Keeps the shard from committing anything. */
+    /** Prevents the shard from committing entries. */
     private static long freeze(ShardHost host) {
         CompletableFuture<Long> frozen = new CompletableFuture<>();
         host.loop()

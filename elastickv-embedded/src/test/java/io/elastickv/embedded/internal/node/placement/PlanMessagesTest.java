@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
-/** A plan arrives as it was, whatever it says, and damage is refused. */
+/** Tests that any plan survives encoding and decoding, and that corrupt input is rejected. */
 final class PlanMessagesTest {
 
     private static final PlannedOperation SPLIT = new PlannedOperation(

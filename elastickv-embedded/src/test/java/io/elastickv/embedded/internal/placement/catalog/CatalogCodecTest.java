@@ -29,7 +29,7 @@ class CatalogCodecTest {
     }
 
     private static void assertBytes(Operation operation, String expected) {
-        // The reason has a character that modified UTF-8 writes in a way of its own.
+        // The reason contains a character that modified UTF-8 encodes differently from standard UTF-8.
         PastOperation past = new PastOperation(7, operation, "\0", "", 8, PastOperation.Outcome.DONE, "", 9);
         byte[] bytes = CatalogCodec.encode(past);
         String whole = "01 0000000000000007" + expected + "0002c080 0000 0000000000000008 01 0000 0000000000000009";

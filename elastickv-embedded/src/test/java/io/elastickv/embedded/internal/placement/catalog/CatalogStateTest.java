@@ -48,7 +48,7 @@ public class CatalogStateTest {
                 new Operation.ReleaseNode("n1"));
     }
 
-    /** With each kind of record, and each field away from what it usually is. */
+    /** Returns a catalog with every kind of record, and with a non-default value in every field. */
     private static CatalogState rich() {
         CatalogState state = CatalogState.initial(layout(2, 2));
         CatalogEdit edit = state.edit();
@@ -219,7 +219,7 @@ public class CatalogStateTest {
                 .toDelta(millis));
     }
 
-    /** A node that was drained, joined again and was given up later is not one that has left. */
+    /** A node that was drained, joined again, and was later declared lost must not count as having left gracefully. */
     @Test
     void aReleaseCountsForThatTimeOnly() {
         CatalogState state = CatalogState.initial(layout(3, 4));

@@ -16,8 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands between the driver and the catalog's group, and ends this process, as SIGKILL would, right before or right
- * after a certain revision of the catalog is written down. Thread-safe.
+ * Wraps the catalog store of the placement driver, and halts this process, like SIGKILL, directly before or after a
+ * chosen catalog revision is written. This class is thread-safe.
  */
 public final class CrashingCatalogStore implements CatalogStore {
 
@@ -25,30 +25,30 @@ public final class CrashingCatalogStore implements CatalogStore {
     private static final int ATTEMPTS = 100;
 
     /**
-     * When to end.
+     * Describes when to crash.
      *
-     * @param before whether before the revision is written, not after
-     * @param revision which
-     * @param token a file that says what was being written down; if it is there already, somebody has crashed over it
-     *     and nobody does again
+     * @param before true to crash before the revision is written, false to crash afterwards
+     * @param revision the catalog revision
+     * @param token a file that records the change being written; if the file exists, a process has already crashed at
+     *     this revision and no other process will
      */
     private record Crash(boolean before, long revision, Path token) {}
 
     private volatile @Nullable CatalogStore group;
     private volatile @Nullable Crash crash;
 
-    /** Stands before this one from now on. */
+    /** Sets the store to which this store delegates. */
     public CatalogStore before(CatalogStore other) {
         group = other;
         return this;
     }
 
-    /** Ends the process over a revision. */
+    /** Schedules a crash at the given revision. */
     public void arm(boolean before, long revision, Path token) {
         crash = new Crash(before, revision, token);
     }
 
-    /** Lets it live. */
+    /** Cancels the scheduled crash. */
     public void disarm() {
         crash = null;
     }
@@ -94,14 +94,16 @@ public final class CrashingCatalogStore implements CatalogStore {
         try {
             Files.writeString(crash.token, describe(known, known.apply(delta)), StandardOpenOption.CREATE_NEW);
         } catch (FileAlreadyExistsException e) {
-            return; // this revision has had its victim
+            return; // Another process has already crashed at this revision.
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         Runtime.getRuntime().halt(EXIT_CODE);
     }
 
-    /** What a change does: kinds of operations with the steps that they come to, and with how they end. */
+    /**
+     * Describes a catalog change: the kinds of the affected operations, with the steps they reach or their outcomes.
+     */
     private static String describe(CatalogState before, CatalogState after) {
         List<String> changes = new ArrayList<>();
         after.running().values().stream()
@@ -131,16 +133,16 @@ public final class CrashingCatalogStore implements CatalogStore {
         return operation.getClass().getSimpleName();
     }
 
-    /** The bytes of an operation as text, for {@link #begin}. */
+    /** Encodes an operation as hexadecimal text for {@link #begin}. */
     public static String text(Operation operation) {
         return HexFormat.of().formatHex(ByteWriter.encode(operation));
     }
 
     /**
-     * Begins an operation as a driver that has planned it would.
+     * Starts an operation as if the placement driver had planned it.
      *
-     * @param text see {@link #text}
-     * @return its number
+     * @param text the operation, encoded by {@link #text}
+     * @return the operation's number
      */
     public long begin(String text) throws CatalogException {
         Operation operation = ByteReader.decode("operation", HexFormat.of().parseHex(text), Operation::read);

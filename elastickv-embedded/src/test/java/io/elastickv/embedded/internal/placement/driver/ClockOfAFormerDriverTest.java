@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The catalog was last written by a driver on a machine whose clock was wrong. */
+/** Tests a catalog that was last written by a placement driver whose clock was wrong. */
 class ClockOfAFormerDriverTest {
 
     private static final long HOUR = 3_600_000;
@@ -60,11 +60,11 @@ class ClockOfAFormerDriverTest {
         rig.settle(4 * ROUNDS_A_MINUTE, 8);
         assertThat(rig.state().nodes()).doesNotContainKey("n4");
 
-        // It died before it told the application.
+        // The placement driver crashed before it notified the application.
         rig.succeed(0);
         rig.round();
         assertThat(told(rig)).containsExactly("n4");
-        // Whoever begins to drive much later leaves it at that.
+        // A placement driver that takes over much later does not repeat the notification.
         rig.rounds(11 * ROUNDS_A_MINUTE);
         assertThat(told(rig)).isEmpty();
     }

@@ -23,15 +23,15 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /**
- * The driver is killed before and after everything that it does and everything that it writes down, in every kind of
- * operation; another one goes on from the catalog. In the end the operation is done or undone, each slot is owned once,
- * nothing is left behind, and the catalog is as the world is.
+ * Kills the placement driver before and after every action and every catalog write, in every kind of operation. A
+ * successor then continues from the catalog. In the end, the operation must be completed or rolled back, each slot must
+ * have exactly one owner, nothing may be left over, and the catalog must match the simulated cluster.
  */
 class DriverFailoverTest {
 
     private static final Bytes KEY = Bytes.utf8("k");
 
-    /** An operation, and what it needs before. */
+    /** An operation and its preparation. */
     private record Scenario(Consumer<DriverRig> before, Consumer<DriverRig> begin) {}
 
     private static Scenario of(Operation operation) {
@@ -158,7 +158,7 @@ class DriverFailoverTest {
                                 : PastOperation.Outcome.DONE));
     }
 
-    /** Each thing that is asked for is lost once, done without an answer, or done later; also what is written down. */
+    /** Each request and each catalog write in turn is lost, is executed without a reply, or is executed late. */
     @Test
     void anyAnswerIsLost() {
         Map<Fate, Integer> runs = new EnumMap<>(Fate.class);

@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** A world, its catalog, and drivers that are killed and followed by others. */
+/** A simulated cluster with its catalog, and placement drivers that can be killed and replaced. */
 final class DriverRig {
 
-    /** The driver's process ends here. */
+    /** Thrown to simulate the end of the placement driver's process. */
     static final class Killed extends Error {
         private static final long serialVersionUID = 1;
     }
@@ -86,19 +86,24 @@ final class DriverRig {
                 by, world, world, events, () -> CatalogState.initial(layout), settings, Runnable::run);
     }
 
-    /** Another driver takes over, on a machine whose clock is ahead by so much. */
+    /** Replaces the placement driver with a successor whose clock is ahead by {@code clockErrorMillis}. */
     void succeed(long clockErrorMillis) {
         driver = newDriver();
         clockErrors.put(driver, clockErrorMillis);
     }
 
-    /** What the clock of a driver's machine says; the world is seen from there until another one is asked for. */
+    /**
+     * Returns the time on a placement driver's clock. Observations of the cluster use that clock until the next call.
+     */
     long clock(PlacementDriver of) {
         world.clockErrorMillis = clockErrors.getOrDefault(of, 0L);
         return world.now + world.clockErrorMillis;
     }
 
-    /** Kills the driver at the point of this number from now on: before or after an act, before or after a commit. */
+    /**
+     * Kills the placement driver at the given crash point, counted from now. There is a crash point before and after
+     * each action and each catalog commit.
+     */
     void killAt(int point) {
         points = 0;
         killAt = point;
@@ -131,7 +136,9 @@ final class DriverRig {
         }
     }
 
-    /** Asks; 0 if the driver was killed over it, or it was refused. */
+    /**
+     * Submits a request. Returns 0 if the request was rejected or the placement driver was killed while handling it.
+     */
     long request(Request request) {
         try {
             return driver.request(request, clock(driver));
@@ -162,7 +169,10 @@ final class DriverRig {
         return store.state;
     }
 
-    /** Goes on until nothing is running, nothing is late, and nothing has begun for {@code quiet} rounds. */
+    /**
+     * Runs planning passes until no operation is running, no action is delayed, and no operation has started for
+     * {@code quiet} passes.
+     */
     void settle(int most, int quiet) {
         int still = 0;
         for (int i = 0; i < most && still < quiet; i++) {
@@ -176,7 +186,9 @@ final class DriverRig {
                 .isEqualTo(quiet);
     }
 
-    /** Lets the planner repair what is left, and checks that the world is whole and as the catalog says. */
+    /**
+     * Lets the planner finish all repairs, and checks that the simulated cluster is healthy and matches the catalog.
+     */
     void settleAndCheck() {
         settle(400, 4);
         if (state().settings().automation() == Automation.OFF) {

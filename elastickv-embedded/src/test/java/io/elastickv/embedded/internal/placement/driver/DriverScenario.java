@@ -5,7 +5,10 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 
-/** Operations that nobody can ask for: they are written into the catalog as a driver would that has planned them. */
+/**
+ * Starts operations that cannot be requested through the API, by writing them to the catalog as if the placement driver
+ * had planned them.
+ */
 final class DriverScenario {
 
     private DriverScenario() {}

@@ -20,10 +20,11 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Nodes join, drain, die and come back, shards are split, merged and moved, answers are lost, and drivers are killed,
- * or go on although another one has taken over, all at random. Then all nodes are there and nothing fails any more: the
- * cluster comes to rest, whole, as the catalog says. {@code -Dsim.seeds=N} for more seeds, {@code -Dsim.seed=N} for
- * one.
+ * Runs the placement driver under random events. Nodes join, drain, fail and return. Shards split, merge and move.
+ * Replies are lost, and placement drivers are killed or keep running after a successor has taken over. Finally, all
+ * nodes return and the faults stop. The cluster must then settle in a healthy state that matches the catalog.
+ *
+ * <p>{@code -Dsim.seeds=N} sets the number of seeds, and {@code -Dsim.seed=N} runs a single seed.
  */
 class DriverSimulationTest {
 
@@ -54,7 +55,7 @@ class DriverSimulationTest {
         assertThat(seen).isNotEmpty();
     }
 
-    /** One seed. */
+    /** The simulation of one seed. */
     private static final class Run {
 
         final SplittableRandom random;
@@ -85,12 +86,12 @@ class DriverSimulationTest {
                     rig.killAt(random.nextInt(12));
                 }
                 if (random.nextInt(40) == 0) {
-                    // It does not know yet that another one has taken over.
+                    // The deposed placement driver does not know yet that a successor has taken over.
                     deposed.add(rig.driver);
                     rig.driver = rig.newDriver();
                 }
                 if (random.nextInt(40) == 0) {
-                    // The next one is on a machine whose clock is wrong, or set right.
+                    // The successor runs on a machine whose clock is wrong or has been corrected.
                     rig.succeed(random.nextLong(-MAX_ERROR_MILLIS, MAX_ERROR_MILLIS));
                 }
                 rig.world.loads = random.nextBoolean() ? FakeWorld.cold(rig.state()) : rig.world.loads;
@@ -133,7 +134,7 @@ class DriverSimulationTest {
                 case 1 -> rig.request(new Request.Drain(node));
                 case 2 -> rig.request(new Request.Stay(node));
                 case 3 -> {
-                    // Never so many that a group would have no majority left for good.
+                    // Never kills so many nodes that a group would permanently lose its majority.
                     if (rig.world.up.values().stream().allMatch(up -> up)) {
                         rig.world.kill(node);
                     }
@@ -181,7 +182,7 @@ class DriverSimulationTest {
                 if (rig.state().nodes().containsKey(node)) {
                     rig.world.revive(node);
                 } else {
-                    // It was released: what it has left is no part of the cluster.
+                    // The node was released, so its remaining data is not part of the cluster.
                     rig.world.forget(node);
                 }
             }

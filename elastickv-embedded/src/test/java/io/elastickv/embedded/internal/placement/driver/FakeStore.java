@@ -9,13 +9,13 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** A catalog in memory, that several drivers share; changes may be lost, or happen without an answer. */
+/** An in-memory catalog that several placement drivers share. A change can be lost, or be applied without a reply. */
 final class FakeStore implements CatalogStore {
 
     CatalogState state = CatalogState.EMPTY;
     Runnable hook = () -> {};
     Supplier<FakeWorld.Fate> fates = () -> FakeWorld.Fate.DONE;
-    /** At which operations have been. */
+    /** The phases that operations have reached so far. */
     final Set<Phase> phases = EnumSet.noneOf(Phase.class);
 
     @Override

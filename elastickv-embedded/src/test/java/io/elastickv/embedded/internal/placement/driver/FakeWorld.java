@@ -22,12 +22,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Groups with replicas, leaders and slots, in virtual time: what is to be done to them may be done, be lost, be done
- * without an answer, or be done later without one. What must never be asked for is a {@link #violations violation}.
+ * Simulates groups with their replicas, leaders and slots in virtual time. A requested action can be executed, be lost,
+ * be executed without a reply, or be executed late without a reply. A request that the placement driver must never make
+ * is recorded as a {@link #violations violation}.
  */
 final class FakeWorld implements Actions, Observations {
 
-    /** What becomes of something that is asked for. */
+    /** The outcome of a requested action. */
     enum Fate {
         DONE,
         LOST,
@@ -66,22 +67,22 @@ final class FakeWorld implements Actions, Observations {
     final TreeMap<Integer, Group> groups = new TreeMap<>();
     final List<String> violations = new ArrayList<>();
     final List<String> log = new ArrayList<>();
-    /** Called before and after anything is done; may throw. */
+    /** Runs before and after every action. May throw an exception. */
     Runnable hook = () -> {};
 
     Supplier<Fate> fates = () -> Fate.DONE;
-    /** How long after it was asked for a change of replicas may be done that was not answered. */
+    /** The maximum delay with which an unanswered replica change is executed. */
     private static final long LATE_MILLIS = 4_000;
 
-    /** The same for what is fenced: longer than anybody waits. */
+    /** The maximum delay of fenced actions, which is longer than any caller waits. */
     private static final long VERY_LATE_MILLIS = 120_000;
 
     long now = 1_000_000_000_000L;
-    /** By how much the clock of the machine from which the world is seen is ahead. */
+    /** How far the clock of the observing machine is ahead. */
     long clockErrorMillis;
 
     int pieceSlots = 3000;
-    /** A node that is up, and to which no leadership can be handed; empty if there is none. */
+    /** A running node to which leadership transfers fail, or an empty string if there is none. */
     String neverLeads = "";
 
     Loads loads = Loads.NONE;
@@ -90,7 +91,7 @@ final class FakeWorld implements Actions, Observations {
     private final List<Late> late = new ArrayList<>();
     private final SplittableRandom random;
     private Map<Integer, ReplicaSet> seen = Map.of();
-    /** Groups of which what is seen stays as it is. */
+    /** The groups whose observed state is not updated. */
     final Set<Integer> outOfSight = new HashSet<>();
 
     FakeWorld(ClusterLayout layout, long seed) {
@@ -131,7 +132,10 @@ final class FakeWorld implements Actions, Observations {
         groups.values().removeIf(group -> group.replicas.isEmpty());
     }
 
-    /** Time goes on: what is late happens, leaders are elected. What is seen is what was there before. */
+    /**
+     * Advances the time, executes delayed actions and elects leaders. Observations show the state from before this
+     * call.
+     */
     void tick(long millis) {
         look();
         now += millis;
@@ -198,7 +202,7 @@ final class FakeWorld implements Actions, Observations {
         return healthy(group) * 2 > voters(group);
     }
 
-    // What is asked for
+    // ---- actions
 
     private Answer act(int id, String what, Function<Group, Answer> effect) {
         return act(id, what, LATE_MILLIS, effect);
@@ -271,7 +275,8 @@ final class FakeWorld implements Actions, Observations {
                 }
             }
             if (node.equals(group.leader)) {
-                // Who was to remove it saw another leader: it hands over by itself first, if there is somebody.
+                // The caller saw a different leader. The leader being removed first transfers its leadership, if there
+                // is a candidate.
                 group.leader = group.replicas.keySet().stream()
                         .filter(other -> !other.equals(node) && isUp(other) && isVoter(group, other))
                         .findFirst()
@@ -386,7 +391,7 @@ final class FakeWorld implements Actions, Observations {
             }
             Group giving = groups.get(from);
             if (group.absorbed.contains(from + "@" + epoch)) {
-                // Nobody routes to a shard that owns nothing, so its leader, which is asked, is not known any more.
+                // A shard that owns no slots has no route, so the leader to which this request must go is unknown.
                 return giving == null || giving.slots == null ? Answer.noLeader("no leader is known") : Answer.DONE;
             }
             if (giving == null || giving.leader == null) {
@@ -455,7 +460,7 @@ final class FakeWorld implements Actions, Observations {
         return answer;
     }
 
-    // What is seen
+    // ---- observations
 
     @Override
     public Map<Integer, ReplicaSet> members() {
@@ -487,7 +492,7 @@ final class FakeWorld implements Actions, Observations {
         return loads;
     }
 
-    /** All shards have been cold for long. */
+    /** Returns loads in which all shards have been cold for a long time. */
     static Loads cold(CatalogState state) {
         Map<Integer, ShardLoad> byShard = new HashMap<>();
         ShardLoad none = ShardLoad.NONE;

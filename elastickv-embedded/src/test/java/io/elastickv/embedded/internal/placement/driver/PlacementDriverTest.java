@@ -173,7 +173,10 @@ class PlacementDriverTest {
         rig.settleAndCheck();
     }
 
-    /** The answer to a request is lost, so it is asked again: at once, and when all is done. */
+    /**
+     * The reply to a request is lost, so the request is repeated: once immediately, and once after the operation has
+     * finished.
+     */
     @Test
     void whatIsAskedForAgainIsDoneOnce() {
         for (Request request : List.of(
@@ -235,7 +238,7 @@ class PlacementDriverTest {
         rig.settleAndCheck();
     }
 
-    /** A broken connection may deliver what was asked for when nobody waits for it any more. */
+    /** A broken connection may deliver a request after the sender has stopped waiting for the reply. */
     @Test
     void whatWasGivenUpDoesNotHappenLater() {
         for (Request request : List.of(new Request.Split(2, 9000), new Request.Merge(1))) {
@@ -422,7 +425,7 @@ class PlacementDriverTest {
         assertThat(rig.refused(new Request.Merge(0))).contains("busy");
     }
 
-    /** Whoever leads the catalog next may have a clock that is behind. */
+    /** The next catalog leader may have a clock that is behind. */
     @Test
     void whetherANodeHasLeftDoesNotDependOnTheClocksOfDrivers() {
         DriverRig rig = DriverRig.of(3, 4);
@@ -483,7 +486,7 @@ class PlacementDriverTest {
             @Override
             public CatalogState load(CatalogState known) {
                 CatalogState before = rig.store.load(known);
-                rig.rounds(4); // the successor takes over, and gives
+                rig.rounds(4); // The successor takes over and hands over the slots.
                 rig.world.fates = () -> FakeWorld.Fate.DONE;
                 return before;
             }
@@ -507,7 +510,7 @@ class PlacementDriverTest {
         DriverRig rig = quiet(6, 6);
         rig.settle(10, 1);
         long merge = rig.request(new Request.Merge(1));
-        // Its replicas are on n2, n3 and n4; those of the right one on n3, n4 and n5.
+        // The left shard's replicas are on n2, n3 and n4. The right shard's replicas are on n3, n4 and n5.
         rig.world.fates = () -> rig.state().running().get(merge) != null
                         && rig.state().running().get(merge).at().phase() == Phase.ABSORB
                 ? FakeWorld.Fate.LOST
@@ -523,12 +526,15 @@ class PlacementDriverTest {
         rig.settleAndCheck();
     }
 
-    /** The next merge might never come, and nobody else looks for what was left. */
+    /**
+     * The source's copy must be deleted by this merge, because there may never be another merge, and no other code
+     * looks for the leftover data.
+     */
     @Test
     void aMergeThatHasTakenInGoesOnUntilThatIsDeletedWhereItWas() {
         DriverRig rig = quiet(6, 6);
         rig.settle(10, 1);
-        rig.world.pieceSlots = 100; // several pieces: after each but the last there is something to be deleted
+        rig.world.pieceSlots = 100; // Forces several chunks. Each chunk except the last leaves data to delete.
         long merge = rig.request(new Request.Merge(1));
         rig.world.fates = () -> rig.state().running().get(merge) != null
                         && rig.state().running().get(merge).at().phase() == Phase.DROP
@@ -544,10 +550,10 @@ class PlacementDriverTest {
         rig.settleAndCheck();
     }
 
-    /** A merge of several pieces that nobody answers any more after the first one. */
+    /** Starts a merge of several chunks whose requests go unanswered after the first chunk. */
     private static long halfDoneMerge(DriverRig rig) {
         rig.settle(10, 1);
-        rig.world.pieceSlots = 1000; // of 2731
+        rig.world.pieceSlots = 1000; // The shard has 2731 slots.
         int whole = rig.state().shards().get(1).slots().size();
         long merge = rig.request(new Request.Merge(1));
         rig.world.fates = () -> rig.state().running().get(merge) != null
@@ -558,7 +564,7 @@ class PlacementDriverTest {
         return merge;
     }
 
-    /** Two of three replicas that are just being started again are no reason to leave it there. */
+    /** A merge must not be abandoned only because two of three replicas are restarting. */
     @Test
     void aMergeThatIsHalfDoneWaitsForNodesThatMayComeBack() {
         DriverRig rig = quiet(6, 6);
@@ -573,7 +579,10 @@ class PlacementDriverTest {
         rig.settleAndCheck();
     }
 
-    /** Others may need its shards, also if drivers come and go meanwhile. */
+    /**
+     * Other operations may need the merge's shards, so the merge must time out even if the placement driver changes
+     * meanwhile.
+     */
     @Test
     void aMergeThatIsHalfDoneEndsAfterAWhileAndIsFinishedWhenItIsAskedForAgain() {
         DriverRig rig = quiet(6, 6);
@@ -670,7 +679,7 @@ class PlacementDriverTest {
         CatalogDelta delta =
                 known.edit().put(new CatalogSettings(2, Automation.ALL, 1)).toDelta(1);
         assertThatThrownBy(() -> rig.store.commit(known, delta)).isInstanceOf(CatalogException.class);
-        // Both take steps, in turn.
+        // The two placement drivers take turns.
         for (int i = 0; i < 60; i++) {
             rig.round();
             other.round(rig.world.now);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class ScalingTest {
 
-    /** 600 operations/s for each node. */
+    /** This policy targets 600 operations per second per node. */
     private static final ScalingPolicy POLICY = ScalingPolicy.of(1000, 3, 8);
 
     private Memory memory = Memory.NONE;
@@ -129,7 +129,7 @@ class ScalingTest {
         assertThat(after(120, nodes(2, 1)).add()).isEqualTo(1);
     }
 
-    /** It could not end otherwise: one of those that could take its replicas is lost. */
+    /** The drain could not finish otherwise, because one of the nodes that could take the replicas is lost. */
     @Test
     void aDrainThatLacksANodeGetsOne() {
         List<Scaling.Node> nodes = nodes(3, 100);
@@ -194,7 +194,7 @@ class ScalingTest {
                 .withMessageContaining("addAfter");
     }
 
-    /** Its replicas have nowhere to go, so it is a member still. */
+    /** The lost node is still a member, because no other node can take its replicas. */
     @Test
     void aNodeThatIsNotExpectedBackIsReplacedByAnotherOne() throws Exception {
         DriverRig rig = DriverRig.of(3, 4);
@@ -236,7 +236,7 @@ class ScalingTest {
         rig.driver.request(new Request.SetAutomation(Automation.REPAIRS), rig.world.now);
         runner.look(rig.state(), rig::hasJustEnded, rig.world.nodes(), Map.of(), node -> {}, rig.world.now);
         assertThat(added).containsExactly(1);
-        // The node that was asked for is on its way: off and on again asks for no second one.
+        // The requested node is still starting. Switching automation off and on must not request a second node.
         for (Automation automation : List.of(Automation.OFF, Automation.REPAIRS)) {
             rig.driver.request(new Request.SetAutomation(automation), rig.world.now);
             runner.look(rig.state(), rig::hasJustEnded, rig.world.nodes(), Map.of(), node -> {}, rig.world.now + 1_000);

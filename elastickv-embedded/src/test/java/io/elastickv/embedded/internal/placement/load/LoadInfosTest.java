@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The loads as applications see them. */
+/** Tests the load information that applications receive. */
 final class LoadInfosTest {
 
     @Test

@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Reports as bytes: the same again, the same for ever, and nothing worse than a refusal of what is damaged. */
+/**
+ * Tests the encoding of load reports. Reports must survive a round trip, the bytes must stay stable across versions,
+ * and corrupt input must cause nothing worse than a rejection.
+ */
 final class LoadReportCodecTest {
 
     private final LoadReport report = report(
@@ -61,7 +64,8 @@ final class LoadReportCodecTest {
     }
 
     /**
-     * They test the lowest two bits of a replica's flags, and refuse a report that is longer or has another version.
+     * Earlier versions read only the lowest two bits of a replica's flags, and reject a report that is longer or has a
+     * different version.
      */
     @Test
     void forEarlierVersionsOnlyBitsDifferAtWhichTheyDoNotLook() {
@@ -75,7 +79,8 @@ final class LoadReportCodecTest {
                 assertThat(with[i] & 3).isEqualTo(without[i] & 3);
             }
         }
-        // The flags of both replicas, which the bytes above have as 03 behind shard 03, and as 02 behind shard f0a204.
+        // These are the offsets of both replicas' flags. In the bytes above, the flags are 03 after shard 03, and 02
+        // after shard f0a204.
         assertThat(changed).containsExactly(18, 65);
     }
 

@@ -18,7 +18,7 @@ import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A report of a real state machine. */
+/** Tests load reports of a real state machine. */
 final class LoadReporterTest {
 
     private long nanos = 1;
@@ -34,7 +34,7 @@ final class LoadReporterTest {
                     () -> 0.25,
                     () -> nanos);
             byte[] key = "k".getBytes(UTF_8);
-            machine.apply(1, put(key)); // before anybody looked: not load, but recovery
+            machine.apply(1, put(key)); // A command before the first report counts as recovery, not as load.
             reporter.report(0);
             for (int i = 2; i < 12; i++) {
                 machine.apply(i, put(key));

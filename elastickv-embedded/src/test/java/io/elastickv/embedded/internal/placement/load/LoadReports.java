@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.elastickv.embedded.internal.shard.MeterReading;
 import java.util.List;
 
-/** Reports for tests. */
+/** Creates load reports for tests. */
 final class LoadReports {
 
     private LoadReports() {}
@@ -22,7 +22,7 @@ final class LoadReports {
         return new LoadReport.Replica(shard, 5, false, true, 990, 90_000, reading);
     }
 
-    /** Everything in one slot. */
+    /** Returns a reading whose entire load is in one slot. */
     static MeterReading slot(int slot, double reads, double writes, MeterReading.Key... keys) {
         return new MeterReading(
                 reads,

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** How the reports of the nodes become the loads of shards, slots and nodes; in virtual time. */
+/** Tests, in virtual time, how the nodes' reports are combined into the loads of shards, slots and nodes. */
 final class LoadTableTest {
 
     private final LoadTable book = new LoadTable(PlanSettings.DEFAULT.costs(), 1);
@@ -142,7 +142,7 @@ final class LoadTableTest {
 
     @Test
     void aKeysShareIsWeighedByWhatEachReplicaServed() {
-        // 90 of 100 on n1, 10 of 100 on n2: half of all.
+        // The key receives 90 of 100 operations on n1 and 10 of 100 on n2, which is half of the total.
         book.heard(report("n1", 1, leader(7, slot(9, 60, 40, key(9, "k", 0.9)))), 0);
         book.heard(report("n2", 1, follower(7, slot(9, 100, 40, key(9, "k", 0.1), key(9, "other", 0.3)))), 0);
 
@@ -164,13 +164,13 @@ final class LoadTableTest {
         assertThat(node.leaders()).isEqualTo(1);
         assertThat(node.replicas()).isEqualTo(2);
         assertThat(node.storedBytes()).isEqualTo(190_000);
-        // 10 us per operation, 1 ns per byte, twice what it applies.
+        // The cost is 10 us per operation, plus 1 ns per byte, plus twice the time spent applying commands.
         assertThat(node.cost()).isEqualTo(105 * 10_000.0 + 14_500 + 2 * (40 + 100) * 3_000.0);
     }
 
     @Test
     void aMovedLeadershipIsNoDipInTheLoad() {
-        // The old leader's reads fade with the same weight with which the new one's rise.
+        // The old leader's read average decays with the same weight with which the new leader's average rises.
         double fade = Math.exp(-1 / 3.0);
         double old = 90;
         double young = 0;

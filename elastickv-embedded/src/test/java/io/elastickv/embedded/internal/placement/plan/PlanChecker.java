@@ -9,7 +9,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** What must be true of every plan, checked without any of the planner's code. */
+/** Checks the invariants of every plan, without using the planner's code. */
 final class PlanChecker {
 
     private final CatalogView catalog;
@@ -31,7 +31,7 @@ final class PlanChecker {
         catalog.shards().forEach(shard -> shards.put(shard.id(), shard));
     }
 
-    /** Fails if a plan breaks a rule of placement, of safety or of the budgets. */
+    /** Fails if the plan violates a placement rule, a safety rule or a budget. */
     static void check(CatalogView catalog, Plan plan, long now) {
         check(catalog, MemoryView.UNKNOWN, plan, now);
     }
@@ -176,7 +176,7 @@ final class PlanChecker {
         }
     }
 
-    /** No other node that could have been chosen is in a zone with fewer of the shard's replicas. */
+    /** Checks that no other eligible node is in a zone with fewer replicas of the shard. */
     private void checkBestZone(ShardState shard, String without, String to) {
         int chosen = inZone(shard, nodes.get(to).zone(), without);
         for (NodeState node : nodes.values()) {
@@ -201,7 +201,10 @@ final class PlanChecker {
         return count;
     }
 
-    /** The sum of the squares of the zones' numbers of replicas, with one moved: the lower the more even. */
+    /**
+     * Returns the sum of the squared replica counts per zone after moving one replica. A lower score means a more even
+     * distribution.
+     */
     private int zoneScore(ShardState shard, String from, String to) {
         Map<String, Integer> count = new HashMap<>();
         for (ReplicaState replica : shard.replicas()) {
@@ -212,7 +215,7 @@ final class PlanChecker {
         if (to != null) {
             count.merge(nodes.get(to).zone(), 1, Integer::sum);
         }
-        // A drain has to go where there is room.
+        // A drain must use whichever node has room, regardless of zones.
         boolean draining = from != null && nodes.get(from).lifecycle() == NodeState.Lifecycle.DRAINING;
         return draining ? 0 : count.values().stream().mapToInt(n -> n * n).sum();
     }

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a round of decisions takes in a large cluster. There are more shards than slots: each slot is in several shards,
- * which the planner has no reason to notice as long as nothing is merged.
+ * Measures the duration of a planning pass in a large cluster. There are more shards than slots, so each slot belongs
+ * to several shards. This overlap does not affect the planner as long as no shards are merged.
  */
 final class PlannerScaleTest {
 
@@ -43,7 +43,10 @@ final class PlannerScaleTest {
         live(1000, 100_000, 13 * SimulatedCluster.LAYER, 240);
     }
 
-    /** Hot spots move every minute, nodes die for good or for a moment, leave and join; then all comes to rest. */
+    /**
+     * Simulates a cluster whose hot spots move every minute, and whose nodes fail permanently or briefly, leave and
+     * join. The cluster must settle afterwards.
+     */
     private static void live(int nodeCount, int shardCount, int slots, int seconds) {
         PlanSettings settings = new PlanSettings(
                 Automation.ALL,
@@ -67,7 +70,7 @@ final class PlannerScaleTest {
                 heat(cluster);
             }
             if (second < seconds / 2 && second % 20 == 5) {
-                // Far apart, so that no shard loses two replicas.
+                // The failures are far apart, so that no shard loses two replicas.
                 cluster.kill("n" + (10_000 + second));
                 cluster.drain("n" + (10_010 + second));
                 cluster.addNode("m" + second, "z" + second % 4);
@@ -98,7 +101,7 @@ final class PlannerScaleTest {
         assertThat(cluster.started - before).isLessThan(nodeCount / 10);
     }
 
-    /** Even load, and a tenth as many hot spots as nodes, each with twice the mean of a node. */
+    /** Sets an even load plus one hot spot per ten nodes. Each hot spot has twice the mean load of a node. */
     private static void heat(SimulatedCluster cluster) {
         Arrays.fill(cluster.slotOps, 20);
         int spots = cluster.nodes.size() / 10;

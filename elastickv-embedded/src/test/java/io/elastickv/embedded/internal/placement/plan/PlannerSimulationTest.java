@@ -9,13 +9,16 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** The planner in clusters that live: whatever happens to them, they come to rest, balanced and whole. */
+/**
+ * Tests the planner in simulated clusters that keep changing. After any sequence of events, a cluster must settle in a
+ * balanced and fully replicated state.
+ */
 final class PlannerSimulationTest {
 
     private static final long MIB = 1 << 20;
     private static final long SEEDS = Long.getLong("planner.seeds", 200);
 
-    /** Thirty seconds of grace, so that a simulated minute shows everything. */
+    /** The grace period is 30 seconds, so that one simulated minute covers every behavior. */
     static final PlanSettings SETTINGS = new PlanSettings(
             Automation.ALL,
             3,
@@ -50,7 +53,7 @@ final class PlannerSimulationTest {
         }
     }
 
-    /** Nodes with a mean of 10 to 60 % of their processors in use, and more when some of them have gone. */
+    /** The nodes' mean CPU utilization is 10 to 60 %, and higher after some nodes have left. */
     @Test
     void comesToRestWithNoNodeShortBesideOneWithRoomWhateverHappens() {
         for (long seed = 1; seed <= SEEDS; seed++) {
@@ -127,7 +130,9 @@ final class PlannerSimulationTest {
                 .count();
     }
 
-    /** Whether all shards keep a quorum without a node: nothing can be planned for those that do not. */
+    /**
+     * Returns whether all shards keep a quorum without the node. The planner cannot repair a shard without a quorum.
+     */
     private static boolean canLose(SimulatedCluster cluster, String node) {
         return cluster.shards.values().stream().allMatch(shard -> {
             long voters = shard.replicas().stream().filter(ReplicaState::voter).count();
@@ -140,7 +145,10 @@ final class PlannerSimulationTest {
         });
     }
 
-    /** Load all over, with a few slots much hotter than the others, none too hot for a node. */
+    /**
+     * Spreads the load over all slots. A few slots are much hotter than the others, but no slot is too hot for one
+     * node.
+     */
     private static void spread(SimulatedCluster cluster, SplittableRandom dice, double total) {
         double[] weights = new double[cluster.slotOps.length];
         double sum = 0;
@@ -203,7 +211,10 @@ final class PlannerSimulationTest {
         assertThat(cluster.started).as(cluster.counts.toString()).isZero();
     }
 
-    /** Seventeen shards can never be led by five nodes within a narrow band: that shall not be tried for ever. */
+    /**
+     * Five nodes cannot lead 17 shards evenly enough to stay within a narrow tolerance. The planner must not keep
+     * trying.
+     */
     @Test
     void leadersThatCannotBeEvenDoNotFollowTheNoise() {
         SimulatedCluster cluster = cluster(9, 5, 1, 17, 1700);
@@ -246,7 +257,7 @@ final class PlannerSimulationTest {
         assertThat(cluster.started).isEqualTo(before);
     }
 
-    /** Few shards on few nodes, which is how most clusters begin. */
+    /** Most clusters start like this, with few shards on few nodes. */
     @Test
     void threeNodesBecomeFiveThatHaveAndLeadAsMuch() {
         for (int seed = 0; seed < 100; seed++) {
@@ -281,7 +292,7 @@ final class PlannerSimulationTest {
         return cluster.shares().values().stream().mapToDouble(v -> v).max().orElseThrow();
     }
 
-    /** What each node leads of the offered load, in terms of the mean. */
+    /** Returns the offered load of the shards that each node leads, relative to the mean. */
     private static Map<String, Double> led(SimulatedCluster cluster) {
         Map<String, Double> led = new TreeMap<>();
         cluster.nodes.keySet().forEach(node -> led.put(node, 0.0));
@@ -350,8 +361,8 @@ final class PlannerSimulationTest {
         assertThat(Arrays.stream(perMinute).average().orElseThrow())
                 .as(Arrays.toString(perMinute))
                 .isLessThan(50);
-        // What was split minutes ago and is cold now is still to be merged: that is not for the load, and comes
-        // afterwards.
+        // Shards that were split minutes ago and are now cold still have to be merged. Those merges are not a response
+        // to load, so they are postponed until after this check.
         PlanSettings settings = cluster.settings;
         cluster.settings = settings.with(new PlanSettings.Merging(Long.MAX_VALUE, 20, 512 * MIB, 1));
         assertRestsAfter(cluster, 120);

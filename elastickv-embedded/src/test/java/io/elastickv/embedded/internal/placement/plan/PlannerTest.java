@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The planner's rules one by one. */
+/** Tests each rule of the planner separately. */
 final class PlannerTest {
 
     private static final long NOW = 10_000_000;
@@ -139,7 +139,7 @@ final class PlannerTest {
         nodes("a", "b", "c", "d");
         shard(1, "a", "b", "c", "d");
         down("c", 1000);
-        // Two of the three left would be enough; but the one that does not answer is the one to go.
+        // Two of the three remaining replicas would be a quorum, but the unresponsive replica is the one to remove.
         assertThat(operations()).containsExactly(new Operation.RemoveReplica(1, 1, "c"));
     }
 
@@ -193,7 +193,7 @@ final class PlannerTest {
         assertThat(operations()).containsExactly(new Operation.ReleaseNode("a"));
     }
 
-    /** It may be that the two nodes do not reach each other. */
+    /** The transfer can fail because the two nodes cannot reach each other. */
     @Test
     void aLeadershipThatCannotBeHandedOverDoesNotHoldUpTheRestOfADrain() {
         nodes("a", "b", "c", "d");
@@ -233,7 +233,10 @@ final class PlannerTest {
         assertThat(operations()).containsExactly(new Operation.SplitShard(1, 1, List.of(new SlotRange(102, 199)), "b"));
     }
 
-    /** Of a node whose clock was wrong: it must not keep a hot shard whole until that time comes. */
+    /**
+     * The timestamp comes from a node whose clock was wrong. It must not prevent the split of a hot shard until that
+     * time arrives.
+     */
     @Test
     void aStampOfTheFarFutureCountsForNothing() {
         nodes("a", "b", "c");
@@ -306,7 +309,10 @@ final class PlannerTest {
         assertThat(operations()).containsExactly(new Operation.EndRelief(1, 1, 101, Bytes.utf8("k")));
     }
 
-    /** Its writes remain where it is led: the leader's node has enough to do, and does not lead others as well. */
+    /**
+     * The key's writes still go to the leader. The leader's node is therefore busy enough, and must not lead additional
+     * shards.
+     */
     @Test
     void onlyTheReadsOfARelievedKeyAreSpread() {
         nodes("a", "b", "c");
@@ -343,13 +349,16 @@ final class PlannerTest {
         load(2, 980);
         load(3, 720);
         load(4, 300);
-        // b would be at 1.28 of the mean then, and a is at 1.3.
+        // After the transfer, b would carry 1.28 times the mean load, while a currently carries 1.3 times.
         assertThat(operations()).noneMatch(op -> op instanceof Operation.TransferLeader);
         load(2, 700);
         assertThat(operations()).contains(new Operation.TransferLeader(4, 1, "a", "b"));
     }
 
-    /** Neither takes anything off it that is worth the trouble, and its callers have enough of that already. */
+    /**
+     * Handing over idle shards would remove too little load from the node to justify the additional disruption for its
+     * callers.
+     */
     @Test
     void aNodeThatFollowsAHotShardDoesNotHandOverIdleOnes() {
         nodes("a", "b", "c", "d", "e");
@@ -378,7 +387,7 @@ final class PlannerTest {
         assertThat(operations()).isEmpty();
     }
 
-    /** One leads 4 of 13 equal shards, the others 3. */
+    /** One node leads 4 of 13 equal shards, and the other nodes lead 3 each. */
     @Test
     void whatWholeShardsCannotEvenOutAPieceOfOneDoes() {
         nodes("a", "b", "c", "d");
@@ -453,7 +462,7 @@ final class PlannerTest {
         }
         assertThat(plan().operations()).anyMatch(step -> step.rule() == Rule.LOAD_BALANCE);
         for (int i = 10; i <= 15; i++) {
-            // Steady, and elsewhere.
+            // These shards have a steady load and are on other nodes.
             shard(i, "d", "e", "c");
             loads.put(i, new ShardLoad(10, 1000, 0, 0, 2_000, SlotLoads.UNKNOWN, List.of(), ShardLoad.NOT_COLD));
         }
@@ -480,7 +489,7 @@ final class PlannerTest {
         assertThat(operations()).noneMatch(op -> op instanceof Operation.MergeShards);
     }
 
-    /** Otherwise the zones' rule takes back what was done for the merge, for ever. */
+    /** Otherwise, the zone rule would keep undoing the moves that prepare the merge. */
     @Test
     void aShardThatIsToBeMergedStaysInAllItsZones() {
         for (String name : List.of("a1", "b1", "c1", "a2", "b2", "c2")) {
@@ -588,7 +597,7 @@ final class PlannerTest {
         assertThat(operations()).hasSize(1);
     }
 
-    /** Otherwise the same one would be tried again and again, if only its way to the shard's leader is cut. */
+    /** Otherwise, the planner would keep choosing a node that is healthy but cannot reach the shard's leader. */
     @Test
     void aNodeThatRefusedNotLongAgoIsTheLastChoice() {
         nodes("a", "b", "c", "d", "e");
@@ -622,7 +631,10 @@ final class PlannerTest {
         }
     }
 
-    /** Six shards with the same load on three nodes, all split so long ago, each led by the node with that letter. */
+    /**
+     * Creates six shards with equal load on three nodes, all split {@code agoMillis} ago. Each letter of
+     * {@code leaders} names the leader of one shard.
+     */
     private void splitShards(String leaders, long agoMillis, long bytes) {
         shards.clear();
         for (int id = 0; id < leaders.length(); id++) {

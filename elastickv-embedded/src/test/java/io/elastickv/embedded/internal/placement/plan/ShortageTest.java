@@ -8,15 +8,18 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Load is spread only from nodes that are short of processors to nodes that are not; all else is done on idle nodes,
- * too.
+ * Tests that load is moved only from nodes that are short of CPU to nodes that are not. All other placement work also
+ * happens on idle nodes.
  */
 final class ShortageTest {
 
     /** One core for each node. */
     private static final double CAPACITY = 1e9;
 
-    /** Five nodes with ten shards, one of which has all the load: its leader's node is at 26 %. */
+    /**
+     * Creates five nodes with ten shards, one of which receives all the load. The CPU utilization of that shard's
+     * leader is 26 %.
+     */
     private static SimulatedCluster hotShard() {
         SimulatedCluster cluster = PlannerSimulationTest.cluster(1, 5, 1, 10, 1000);
         cluster.capacity = CAPACITY;
@@ -55,7 +58,7 @@ final class ShortageTest {
                 .contains("% of its capacity is in use");
     }
 
-    /** As on machines that several nodes share. */
+    /** This setting suits machines that several nodes share. */
     @Test
     void whereProcessorsAreNotAskedForTheHotShardIsSpreadUntilNodesAreEven() {
         for (double use : new double[] {0, 0.3, 1}) {
@@ -81,14 +84,14 @@ final class ShortageTest {
         assertThat(cluster.counts).containsKey("SplitShard");
         cluster.steps(55);
         assertThat(mostUsed(cluster)).isLessThan(0.8);
-        cluster.steps(900); // Two cold ones are merged, as there is one more than at first.
+        cluster.steps(900); // Two cold shards are merged, because the split added a shard.
         int before = cluster.started;
         cluster.steps(600);
         assertThat(cluster.started).as(cluster.last.describe()).isEqualTo(before);
         assertThat(mostUsed(cluster)).isLessThan(0.8);
     }
 
-    /** Its own node has enough left for it, however much more than the mean that carries. */
+    /** The shard's node has enough spare CPU, however far its load exceeds the mean. */
     @Test
     void theHotShardOfANodeThatIsNotShortStaysWhole() {
         SimulatedCluster cluster = hotShard();
@@ -102,8 +105,8 @@ final class ShortageTest {
     }
 
     /**
-     * As several nodes on one machine are, or all nodes of a cluster that is too small: batches would only become
-     * smaller.
+     * This happens when several nodes share a machine, or when the cluster is too small. Spreading the load would only
+     * make the batches smaller.
      */
     @Test
     void nodesThatAreAllShortKeepWhatTheyHave() {
@@ -124,7 +127,7 @@ final class ShortageTest {
         assertThat(cluster.shards.values()).anyMatch(shard -> "n104".equals(shard.leader()) && shard.id() >= 10);
     }
 
-    /** As those of an earlier version among others that were updated already. */
+    /** During a rolling upgrade, nodes of an earlier version do not report their CPU utilization. */
     @Test
     void theShareOfTheLoadDecidesOnANodeThatDoesNotSayWhatItUses() {
         SimulatedCluster cluster = hotShard();
@@ -136,7 +139,7 @@ final class ShortageTest {
         assertThat(cluster.counts).containsKey("SplitShard");
     }
 
-    /** That of a hot shard does not change how much there is of the others. */
+    /** The load of one hot shard must not change how many of the other shards the new node receives. */
     @Test
     void aNewNodeGetsItsPartOfReplicasAndLeadersWithoutAnyShortage() {
         for (int seed = 0; seed < 50; seed++) {

@@ -16,14 +16,15 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * A cluster in virtual time that does what the planner says: operations take time and fail, nodes die and come back,
- * leaders are elected, loads are seen through a moving average. One step is a second. Every plan is checked.
+ * A cluster in virtual time that executes the planner's operations. Operations take time and can fail, nodes fail and
+ * return, leaders are elected, and loads are observed through a moving average. One step is one second. Every plan is
+ * checked.
  */
 final class SimulatedCluster {
 
     static final double ALPHA = 0.4;
     static final double STEADY_ALPHA = 1 / 25.0;
-    /** As many slots as there are; the number of slots is a multiple of it if there are more. */
+    /** The real number of slots. A simulation with more slots uses a multiple of this number. */
     static final int LAYER = 16384;
 
     private static final int WRITE_NANOS = 3_000;
@@ -34,13 +35,13 @@ final class SimulatedCluster {
     final TreeMap<Integer, ShardState> shards = new TreeMap<>();
     final List<Pending> pending = new ArrayList<>();
     final Map<String, Integer> counts = new TreeMap<>();
-    /** Operations per second of each slot, as offered. */
+    /** The offered load of each slot, in operations per second. */
     final double[] slotOps;
-    /** As seen. */
+    /** The short-term moving average of each slot's load. */
     final double[] slotMean;
-    /** As seen over a longer time. */
+    /** The long-term moving average of each slot's load. */
     final double[] slotSteady;
-    /** Since when a shard has been cold. */
+    /** The time at which each cold shard became cold. */
     private final Map<Integer, Long> coldSince = new TreeMap<>();
 
     private final double[] noiseOfShard;
@@ -51,18 +52,18 @@ final class SimulatedCluster {
     double writeShare = 0.5;
     double noise = 0.05;
     /**
-     * The same for all slots of a shard, for some seconds: as on machines that are busy with something else now and
-     * then.
+     * Noise that affects all slots of a shard equally for several seconds, as on machines that are occasionally busy
+     * with other work.
      */
     double shardNoise;
 
-    /** What a node's processors can do, as a cost; 0 if nodes do not say how much of it is in use. */
+    /** A node's CPU capacity, in units of cost. If the value is 0, nodes do not report their CPU utilization. */
     double capacity;
-    /** How much of their processors is in use on nodes where something else decides that. */
+    /** Overrides the CPU utilization of nodes on which other work determines the utilization. */
     final Map<String, Double> otherwiseUsed = new TreeMap<>();
-    /** Nodes that do not say it. */
+    /** The nodes that do not report their CPU utilization. */
     final Set<String> silent = new HashSet<>();
-    /** Nodes that have said nothing yet. */
+    /** The nodes that have not sent any report yet. */
     final Set<String> unheard = new HashSet<>();
 
     /** Supplies the nodes' memory reports for each plan. */
@@ -72,16 +73,19 @@ final class SimulatedCluster {
     long bytesMoved;
     int started;
     Plan last;
-    /** How long the last decision took, in real time. */
+    /** The real time that the last planning pass took. */
     long planNanos;
 
-    /** Where in the arrays a shard's slots begin, if that is not at 0: how there can be more shards than slots. */
+    /**
+     * The offset of a shard's slots in the arrays, if the offset is not 0. Offsets allow more shards than there are
+     * slots.
+     */
     private final Map<Integer, Integer> layers = new HashMap<>();
 
     private int nextShard;
     private long nextOperation = 1;
 
-    /** An operation under way. */
+    /** An operation in progress. */
     static final class Pending {
         final RunningOperation running;
         final long halfway;
@@ -111,7 +115,10 @@ final class SimulatedCluster {
         nodes.put(name, NodeState.active(name, zone));
     }
 
-    /** Divides the slots evenly, the replicas round robin over nodes ordered so that neighbours differ in zone. */
+    /**
+     * Divides the slots evenly among the shards, and assigns replicas round-robin. Adjacent nodes in that order are in
+     * different zones.
+     */
     void form(int count, long bytesEach) {
         List<String> names = new ArrayList<>(nodes.keySet());
         int factor = Math.min(settings.replicationFactor(), names.size());
@@ -250,7 +257,7 @@ final class SimulatedCluster {
         return new Loads(loads, use(), memory.get());
     }
 
-    /** Which part of its processors is in use on each node, as it says. */
+    /** Returns the CPU utilization that each node reports. */
     Map<String, Double> use() {
         Map<String, Double> use = new TreeMap<>();
         if (capacity > 0) {
@@ -327,7 +334,7 @@ final class SimulatedCluster {
         checkReplicas(shards.get(shard.id()));
     }
 
-    /** The last step of an operation; false if a driver would refuse it. */
+    /** Performs the last step of an operation. Returns false if the placement driver would reject the step. */
     private boolean finish(ShardState shard, Operation operation) {
         if (operation instanceof Operation.MoveReplica move) {
             if (move.from().equals(shard.leader())) {
@@ -440,7 +447,10 @@ final class SimulatedCluster {
         }
     }
 
-    /** Without the replica on a node, or with another one. */
+    /**
+     * Returns the shard without its replica on node {@code without}, and with the replica {@code with} unless that is
+     * null.
+     */
     static ShardState replicas(ShardState shard, String without, ReplicaState with) {
         List<ReplicaState> replicas = new ArrayList<>(shard.replicas());
         replicas.removeIf(replica -> replica.node().equals(without));
@@ -494,7 +504,7 @@ final class SimulatedCluster {
         return new ShardState(shard.id(), epoch, slots, replicas, leader, preferred, bytes, shard.relieved(), stamps);
     }
 
-    /** What each active node carries of the offered load, in terms of the mean. */
+    /** Returns each active node's share of the offered load, relative to the mean. */
     Map<String, Double> shares() {
         Map<String, Double> load = carried(slotOps);
         double mean = load.values().stream().mapToDouble(v -> v).sum() / load.size();
@@ -502,7 +512,7 @@ final class SimulatedCluster {
         return load;
     }
 
-    /** What each active node carries of a load that is given by slot. */
+    /** Returns each active node's load, given the load of each slot. */
     private Map<String, Double> carried(double[] opsOfSlots) {
         Map<String, Double> load = new TreeMap<>();
         nodes.values().stream()

@@ -90,9 +90,10 @@ final class SplitPointTest {
     void aCutBetweenTwoBucketsIsPreferredToOneThatIsLittleMoreEven() {
         double[] loads = new double[2048];
         java.util.Arrays.fill(loads, 1);
-        java.util.Arrays.fill(loads, 2000, 2048, 3); // the most even cut is at 1072
+        java.util.Arrays.fill(loads, 2000, 2048, 3); // The most even split point is slot 1072.
         assertThat(split(loads).childSlots()).containsExactly(new SlotRange(1024, 2047));
-        java.util.Arrays.fill(loads, 1100, 1200, 15); // the most even one is within these, and every border far from it
+        // The most even split point is in this range, far from any bucket boundary.
+        java.util.Arrays.fill(loads, 1100, 1200, 15);
         assertThat(split(loads).childSlots().get(0).first()).isBetween(1100, 1199);
         assertThat(SplitPoint.SLOTS_OF_BUCKET).isEqualTo(StorageOptions.DEFAULTS.slotsPerBucket());
     }
