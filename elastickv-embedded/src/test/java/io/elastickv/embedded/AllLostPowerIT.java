@@ -29,10 +29,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * All machines of a cluster with {@link Durability#MEMORY} lose power, and their nodes are started with
- * {@link Elastickv#acceptMemoryLoss()}. Each disk has the log as the operating system wrote it back last, of some
- * machines an earlier one than of others, and checkpoints, which are always synced, from after that. The simulation has
- * the same with many seeds.
+ * Tests a cluster with {@link Durability#MEMORY} in which all machines lose power and the nodes restart with
+ * {@link Elastickv#acceptMemoryLoss()}.
+ *
+ * <p>Each disk holds the log as of the operating system's last write-back, which is older on some machines than on
+ * others. Checkpoints are always synced, so a disk can hold checkpoints that are newer than its log. The simulation
+ * tests the same scenario with many seeds.
  */
 @Tag("slow")
 class AllLostPowerIT {
@@ -101,7 +103,7 @@ class AllLostPowerIT {
         put(B, "new", 10, 20, "v");
         assertValues(A, "new", 0, 20, "v");
         cluster.stop(C);
-        put(B, "later", 0, 5, "v"); // with the help of the one that had another end
+        put(B, "later", 0, 5, "v"); // This write needs the replica whose log ended differently.
         assertValues(A, "later", 0, 5, "v");
     }
 
@@ -116,7 +118,7 @@ class AllLostPowerIT {
         put(A, "k", 0, 300, "lost world");
         put(A, "lost", 0, 1_600, "x".repeat(1_000));
         await().atMost(Duration.ofSeconds(30)).until(() -> hasCheckpoint(cluster.directoryOf(A)));
-        cluster.stop(A); // so that nothing is torn
+        cluster.stop(A); // Stop first, so that the copied files are not torn.
         writtenBack(A, file -> file.toString().contains("checkpoint"));
         assertThat(hasCheckpoint(disks.resolve("0"))).isTrue();
         powerCut(A, B, C);
@@ -132,7 +134,9 @@ class AllLostPowerIT {
         assertValues(C, "acknowledged", 0, 100, "v");
     }
 
-    /** A has everything, but cannot know that: C may have had what B has forgotten, and never comes back. */
+    /**
+     * Node A has all entries but cannot know that. Node C, which never returns, may have had entries that node B lost.
+     */
     @Test
     void theClusterCanBeLetGoOnWithoutOneThatIsLostWhenAnotherHasForgotten() throws IOException {
         start();
@@ -190,7 +194,7 @@ class AllLostPowerIT {
         }
     }
 
-    /** The disk of a member gets those of its files as they are now. */
+    /** Simulates a write-back by copying the current state of the selected files to the member's disk. */
     private void writtenBack(int i, Predicate<Path> which) throws IOException {
         Path from = cluster.directoryOf(i);
         Path to = disks.resolve(Integer.toString(i));
@@ -220,7 +224,8 @@ class AllLostPowerIT {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            // Another run of the operating system: the log notes that its groups may have lost what they acknowledged.
+            // A new boot ID simulates a reboot. The log then records that its groups may have lost acknowledged
+            // entries.
             NodeLog.open(NodeLogOptions.of(cluster.directoryOf(i).resolve("wal"), LocalCluster.nameOf(i))
                             .withDurability(io.elastickv.embedded.internal.raft.log.Durability.MEMORY)
                             .withBootId(() -> "after the power cut"))
