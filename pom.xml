@@ -521,6 +521,17 @@
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-javadoc-plugin</artifactId>
                     <version>3.12.0</version>
+                    <configuration>
+                        <notimestamp>true</notimestamp>
+                        <legacyMode>true</legacyMode>
+                        <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
+                        <!-- The builders refer to internal classes, which the exclusion removes from the sources. -->
+                        <additionalOptions>-sourcepath "${project.build.sourceDirectory}"</additionalOptions>
+                        <doclint>all</doclint>
+                        <failOnWarnings>true</failOnWarnings>
+                        <quiet>true</quiet>
+                        <detectOfflineLinks>false</detectOfflineLinks>
+                    </configuration>
                 </plugin>
                 <plugin>
                     <groupId>org.cyclonedx</groupId>
@@ -726,6 +737,26 @@
             </properties>
         </profile>
 
+        <!-- Builds the Javadoc of the public packages, and fails on any missing or malformed comment. -->
+        <profile>
+            <id>javadoc</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-javadoc-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <goals>
+                                    <goal>jar</goal>
+                                </goals>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+
         <profile>
             <id>release</id>
             <properties>
@@ -750,14 +781,6 @@
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
                         <artifactId>maven-javadoc-plugin</artifactId>
-                        <configuration>
-                            <notimestamp>true</notimestamp>
-                            <legacyMode>true</legacyMode>
-                            <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
-                            <!-- The builders name internal classes, which are not among the sources then. -->
-                            <additionalOptions>-sourcepath "${project.build.sourceDirectory}"</additionalOptions>
-                            <doclint>all,-missing</doclint>
-                        </configuration>
                         <executions>
                             <execution>
                                 <goals>

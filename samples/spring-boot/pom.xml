@@ -15,6 +15,7 @@
     <name>Elastickv Spring Boot sample</name>
     <description>A web application whose instances share counters.</description>
     <properties>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
         <module.name>io.elastickv.samples.spring</module.name>
         <maven.deploy.skip>true</maven.deploy.skip>
         <!-- As in an application, Spring Boot decides on the versions. -->
