@@ -175,7 +175,7 @@ final class AddressesIT {
                     .port(FreePorts.choose())
                     .dataDirectory(copy)
                     .start()) {
-                awaitProblem(twin, "is a copy of its own");
+                awaitProblem(twin, "is a copy of that node's directory");
             }
             assertThat(cluster.store(2).put(KEY, KEY)).isPositive();
         }

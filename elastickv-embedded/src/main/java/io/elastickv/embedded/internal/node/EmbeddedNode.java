@@ -70,7 +70,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A node: owns everything and brings it up and down in order, see {@link Lifecycle}. Thread-safe. */
+/**
+ * A cluster node. It owns all of the node's components, and starts and stops them in order; see {@link Lifecycle}.
+ * Thread-safe.
+ */
 public final class EmbeddedNode implements ElastickvNode, ChannelListener {
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedNode.class);
@@ -92,14 +95,14 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     private final EventDispatcher events;
     private final NodeThreads threads;
     private final Peers peers;
-    /** By which keys expire. */
+    /** The clock that determines when keys expire. */
     private final MajorityClock clock;
 
     private final NodeLoops loops;
     /** The open replicas by group. */
     private final Map<Integer, ShardHost> shards = new ConcurrentHashMap<>();
 
-    /** What all members understand; for whoever sends commands or messages that not every version knows. */
+    /** The active cluster version. Check it before sending a command or message that older releases do not support. */
     private final ClusterVersion version = new ClusterVersion();
 
     private final Set<String> missedMembers = ConcurrentHashMap.newKeySet();
@@ -131,14 +134,14 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 channel::isConnected,
                 config.calls().maxOperations(),
                 config.calls().maxOperationBytes());
-        // Whoever hears that this node's catalog is old answers with what it knows.
+        // If a route is stale, send this node's status. Peers with a newer catalog respond with their changes.
         Throttle asksOthers = new Throttle(this::tellStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
         Coordinators coordinators = new Coordinators(config.wallMillis());
         this.store = new Store(
                 router, callbacks.completing(), config.calls().requestTimeout(), new Transactions(coordinators));
         this.events = new EventDispatcher(callbacks.executor());
-        // What the placement measures must not depend on somebody who sets the machine's clock.
+        // Placement measurements must not be affected when the system clock is set.
         SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);
         this.peers = new Peers(config.name(), steady);
         this.clock = new MajorityClock(new PatientClock(config.wallMillis(), steady), steady);
@@ -232,7 +235,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         } catch (IllegalStateException e) {
             throw InterruptFlag.isCauseOf(e)
                     ? new IllegalStateException(
-                            "node " + config.name() + " did not start: its thread was interrupted meanwhile", e)
+                            "node " + config.name() + " did not start: the starting thread was interrupted", e)
                     : e;
         }
     }
@@ -285,7 +288,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         threads.startPeriodicTasks();
     }
 
-    /** Brings the network up, and the node into its cluster, which may form later. */
+    /** Starts the network and enters the cluster, which may form later. */
     private void enterCluster() {
         ClusterLayout known = storage == null ? null : storage.directory().layout();
         if (storage != null && known != null) {
@@ -301,7 +304,11 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         threads.control(() -> failNode("refused: " + reason));
     }
 
-    /** The cluster has formed, or this node comes back to it with the replicas that it had: null if it is new in it. */
+    /**
+     * Opens the node after the cluster has formed, or when the node rejoins its cluster.
+     *
+     * @param recovered the node's existing replicas, or null if the node is new to the cluster
+     */
     private synchronized void open(ClusterLayout formed, @Nullable List<ShardHost> recovered) {
         if (!lifecycle.isStarting()) {
             if (recovered != null) {
@@ -319,12 +326,12 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
             lifecycle.settle();
             tellStatus();
         } catch (RuntimeException e) {
-            LOG.error("node {} cannot take part", name(), e);
+            LOG.error("node {} cannot participate in the cluster", name(), e);
             failNode(String.valueOf(e.getMessage()));
         }
     }
 
-    // ---- what the network says
+    // ---- network events
 
     @Override
     public void groupMessage(String from, int groupId, ByteBuffer payload) {
@@ -364,7 +371,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         }
     }
 
-    /** Of two processes with copies of one directory, the one that has moved gives way. */
+    /** If two processes run with copies of the same directory, stops the process whose address has changed. */
     @Override
     public void twinHeard(PeerAddress twin) {
         ClusterLayout layout = membership.layout();
@@ -372,13 +379,17 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 && layout.member(name())
                         .filter(self -> !self.isAt(channel.localAddress()))
                         .isPresent()) {
-            refuse("node " + name() + " runs at " + twin
-                    + ", and this directory is a copy of its own. To move a node stop it first;"
+            refuse("node " + name() + " is already running at " + twin
+                    + ", and this data directory is a copy of that node's directory."
+                    + " To move a node, stop it first;"
                     + " a new node needs another name and an empty directory");
         }
     }
 
-    /** That members find each other at a start, and that clients come and go, is no news. */
+    /**
+     * Logs at INFO level only if a member is lost or returns. Members that connect at startup and clients that come and
+     * go are routine.
+     */
     private void logReachability(String peer, boolean reachable) {
         ClusterLayout layout = membership.layout();
         if (reachable && missedMembers.remove(peer)) {
@@ -405,7 +416,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         threads.control(this::tellStatus);
     }
 
-    /** The node serves no more, and says why to everybody who asks. */
+    /** Stops serving. Every later request fails with {@code reason}. */
     private void failNode(String reason) {
         if (!lifecycle.fail(reason)) {
             return;
@@ -419,13 +430,14 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         if (storage == null
                 ? membership.layout() != null
                 : NodeDirectory.hasCluster(storage.directory().path())) {
-            // The others take it for gone then, and replace its replicas after the grace period if nobody starts it
-            // again. One that is in no cluster goes on telling the other seeds what is wrong.
+            // Closing the channel makes the peers treat this node as down, so they replace its replicas after the grace
+            // period unless the node is restarted. A node that is not in a cluster yet keeps its channel open in order
+            // to report the problem to the other seeds.
             threads.control(() -> NodeDisk.closeQuietly(channel));
         }
     }
 
-    // ---- what callers ask
+    // ---- public API
 
     @Override
     public String name() {
@@ -498,22 +510,22 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         return hindrance == null ? null : entry.withRefusals(hindrance);
     }
 
-    /** What the node's checkpoints and state transfers did; null if it keeps no data. */
+    /** Returns the counters of checkpoints and snapshot transfers, or null if the node stores no data. */
     public CheckpointMetrics.@Nullable Counts checkpointCounts() {
         return storage == null ? null : storage.checkpoints().figures().counts();
     }
 
-    /** The replicas that are open here, by shard. */
+    /** Returns this node's open replicas by group ID. */
     public Map<Integer, ShardHost> hosts() {
         return shards;
     }
 
-    /** What the node keeps its data with; null if it keeps none. */
+    /** Returns the node's storage components, or null if the node stores no data. */
     public @Nullable NodeStorage storage() {
         return storage;
     }
 
-    /** Brings operations to the replicas, here and elsewhere. */
+    /** Returns the router, which sends operations to local and remote replicas. */
     Router router() {
         return router;
     }
@@ -522,7 +534,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         return control;
     }
 
-    // ---- the end
+    // ---- shutdown
 
     @Override
     public void close() {

@@ -24,11 +24,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data directory of a node: locked against a second node in any process, with the node's identity (file
- * {@code node}), the cluster's layout once it has formed ({@code layout}), which replicas it holds ({@code replicas}),
- * the write-ahead log in {@code wal/} and checkpoints in {@code checkpoints/}. Files are replaced atomically and
- * durably; what they say of the identities of node and cluster must agree. Thread-safe, but for two writers of one
- * file.
+ * A node's data directory, locked against any second node in this or another process. The directory contains:
+ *
+ * <ul>
+ *   <li>{@code node}, with the node's identity
+ *   <li>{@code layout}, with the cluster's layout once the cluster has formed
+ *   <li>{@code replicas}, with the replicas that the node holds
+ *   <li>{@code wal/}, with the write-ahead log
+ *   <li>{@code checkpoints/}, with the checkpoints
+ * </ul>
+ *
+ * <p>The text files are replaced atomically and durably, and they must agree on the IDs of the node and the cluster.
+ * Thread-safe, except that two threads must not write the same file concurrently.
  */
 public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
 
@@ -37,18 +44,20 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
     private static final String LAYOUT = "layout";
     private static final String WAL = "wal";
     private static final String CHECKPOINTS = "checkpoints";
-    /** Says which cluster the node has left, until what it has of it is put aside. */
+    /**
+     * The file that names a cluster that the node has left. It exists until that cluster's data has been moved aside.
+     */
     private static final String LEAVING = "leaving";
 
     private static final String LEAVING_KIND = "elastickv-leaving";
-    /** The beginning of the names of directories with what was put aside. */
+    /** The name prefix of the subdirectories that hold the data of clusters that the node has left. */
     private static final String LEFT = "left-";
 
     private static final String KIND = "elastickv-node";
     private static final int VERSION = 2;
     private static final String WRITABLE = "it must be a directory that this process can write to";
-    private static final String START_EMPTY =
-            "restore it from a backup, or give the node an empty directory: it then comes back as a new member";
+    private static final String START_EMPTY = "restore the directory from a backup, or give the node an"
+            + " empty directory so that it rejoins as a new member";
     private static final Pattern NODE_ID = Pattern.compile("[0-9a-f]{32}");
     private static final Pattern INCARNATION = Pattern.compile("[0-9]{1,18}");
 
@@ -75,9 +84,9 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
     }
 
     /**
-     * Opens the directory, making it if it is missing.
+     * Opens and locks the directory, creating it if necessary.
      *
-     * @throws IllegalStateException if another process has it, another node's data is in it, or it can't be used; the
+     * @throws IllegalStateException if the directory is in use, contains another node's data, or cannot be used; the
      *     message says what to do
      */
     public static NodeDirectory open(Path directory, String nodeName) {
@@ -89,7 +98,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                 throw new IllegalStateException("dataDirectory = " + directory
                         + ": in use by another node; stop that one or give this node a directory of its own");
             }
-            putAside(directory);
+            moveLeftClusterAside(directory);
             int version = VersionFile.check(directory);
             Identity identity = loadIdentity(directory, nodeName);
             lock.mark(directory.resolve(IDENTITY), identity.text);
@@ -111,13 +120,13 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         }
     }
 
-    /** Whether the node of this directory has been in a cluster. */
+    /** Returns whether the directory's node has been part of a cluster. */
     public static boolean hasCluster(Path directory) {
         return Files.exists(directory.resolve(LAYOUT));
     }
 
-    /** Puts aside what there is of a cluster that the node has left, or after a crash the rest of it. */
-    private static void putAside(Path directory) throws IOException {
+    /** Moves the data of a cluster that the node has left into a subdirectory. After a crash, completes the move. */
+    private static void moveLeftClusterAside(Path directory) throws IOException {
         Path leaving = directory.resolve(LEAVING);
         if (!Files.exists(leaving)) {
             return;
@@ -135,25 +144,31 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         files.forceDirectory(aside);
         files.forceDirectory(directory);
         files.delete(leaving);
-        LOG.warn("dataDirectory = {}: what it had of a cluster that the node has left is in {} now", directory, aside);
+        LOG.warn(
+                "dataDirectory = {}: the node has left its cluster, and that cluster's data was moved to {}",
+                directory,
+                aside);
     }
 
-    /** Replicas without the log in which they keep their votes would vote twice. */
+    /**
+     * Rejects a directory that has replicas but no log. The log stores their votes, so the replicas could vote twice.
+     */
     private static void checkLog(Path directory) throws IOException {
         if (!Files.exists(directory.resolve(HeldReplicas.FILE))) {
             return;
         }
         Path wal = directory.resolve(WAL);
-        boolean there = false;
+        boolean hasLog = false;
         if (Files.isDirectory(wal)) {
             try (Stream<Path> files = Files.list(wal)) {
-                there = files.anyMatch(file -> file.toString().endsWith(".wal"));
+                hasLog = files.anyMatch(file -> file.toString().endsWith(".wal"));
             }
         }
-        if (!there) {
+        if (!hasLog) {
             throw new IllegalStateException("dataDirectory = " + directory
                     + ": holds replicas, but their write-ahead log in "
-                    + wal + " is gone; restore it, or give the node an empty directory: it then comes back as a new"
+                    + wal + " is gone; restore the log, or give the node an empty directory"
+                    + " so that it rejoins as a new"
                     + " member");
         }
     }
@@ -181,7 +196,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                     || count == null
                     || !INCARNATION.matcher(count).matches()) {
                 throw new IllegalStateException(
-                        "file " + file + ": lacks a proper name, nodeId or incarnation; " + START_EMPTY);
+                        "file " + file + ": lacks a valid name, nodeId or incarnation; " + START_EMPTY);
             }
             if (!name.equals(nodeName)) {
                 throw new IllegalStateException("dataDirectory = " + directory + ": belongs to node " + name
@@ -212,7 +227,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         return directory;
     }
 
-    /** How much its disk has room for, in bytes; {@link Long#MAX_VALUE} if nobody knows. */
+    /** Returns the free disk space in bytes, or {@link Long#MAX_VALUE} if it cannot be determined. */
     public long freeBytes() {
         try {
             return Files.getFileStore(directory).getUsableSpace();
@@ -221,7 +236,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         }
     }
 
-    /** The files in it, for as long as the directory is this node's: see {@link DirectoryLock}. */
+    /** Returns file operations that work only while this node owns the directory; see {@link DirectoryLock}. */
     public NodeFiles files() {
         return files;
     }
@@ -252,9 +267,9 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
     }
 
     /**
-     * Sees to it that nobody else gets the directory; to be called every now and then.
+     * Renews the directory lock and checks that this node still owns the directory. Call this method periodically.
      *
-     * @return why it is this node's no more; null if it is
+     * @return the reason why ownership was lost, or null if no loss was detected
      */
     public @Nullable String defend() {
         try {
@@ -264,7 +279,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         } catch (DirectoryLostException e) {
             return e.getMessage();
         } catch (IOException e) {
-            LOG.warn("dataDirectory = {}: cannot be locked again now: {}", directory, e.toString());
+            LOG.warn("dataDirectory = {}: could not renew the directory lock: {}", directory, e.toString());
             return null;
         }
     }
@@ -274,25 +289,25 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         return nodeId;
     }
 
-    /** Larger at every opening. */
+    /** Returns a number that increases every time the directory is opened. */
     public long incarnation() {
         return incarnation;
     }
 
-    /** Where the write-ahead log is. */
+    /** Returns the directory of the write-ahead log. */
     public Path wal() {
         return directory.resolve(WAL);
     }
 
-    /** Where the checkpoints of the replica of group {@code groupId} are. */
+    /** Returns the directory of the checkpoints of group {@code groupId}. */
     public Path checkpoints(int groupId) {
         return directory.resolve(CHECKPOINTS).resolve(Integer.toString(groupId));
     }
 
     /**
-     * The layout, if the cluster has formed.
+     * Returns the stored layout, or null if the cluster has not formed.
      *
-     * @throws IllegalStateException if the file is damaged, or that of another node's directory
+     * @throws IllegalStateException if the file is damaged or comes from another node's directory
      */
     public @Nullable ClusterLayout layout() {
         Path file = directory.resolve(LAYOUT);
@@ -310,28 +325,32 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                     + (layout.initialMembers().stream()
                                             .anyMatch(member -> member.name().equals(name))
                                     || layout.roster() != null
-                            ? " any more, it was drained or given up; to join again give the node an empty directory"
+                            ? " because the node was drained or abandoned; to"
+                                    + " join again, give the node an empty directory"
                             : ""));
         }
         if (!layout.knows(name, nodeId)) {
             throw new IllegalStateException(
-                    "file " + file + ": knows node " + name + " with other directories than this" + " one, " + nodeId
-                            + "; files of several directories have been mixed: " + START_EMPTY);
+                    "file " + file + ": lists only other directories for node " + name + ", not this directory "
+                            + nodeId + "; files of several directories have been mixed: " + START_EMPTY);
         }
         return layout;
     }
 
-    /** Keeps the layout, durably. */
+    /** Stores the layout durably. */
     public void saveLayout(ClusterLayout layout) {
         save(LAYOUT, layout.toText());
     }
 
-    /** At its next start the node belongs to no cluster; what it has of this one is put aside then. */
+    /**
+     * Records that the node leaves this cluster. The next start moves the cluster's data aside and begins without a
+     * cluster.
+     */
     public void leave(ClusterLayout layout) {
         save(LEAVING, CheckedText.seal(LEAVING_KIND + " 1\ncluster=" + layout.clusterIdText() + "\n"));
     }
 
-    /** Whether the node has left this cluster, see {@link #leave}. */
+    /** Returns whether the node has left this cluster; see {@link #leave}. */
     public boolean hasLeft(ClusterLayout layout) {
         return Files.exists(leftBehind(layout));
     }
@@ -348,16 +367,15 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         }
     }
 
-    /** Where what the directory had of a cluster is once the node has left that. */
+    /** Returns the subdirectory to which a cluster's data is moved after the node has left that cluster. */
     public Path leftBehind(ClusterLayout layout) {
         return directory.resolve(LEFT + layout.clusterIdText());
     }
 
     /**
-     * The replicas that the directory holds, as part of {@code layout}; null if it never held any of that cluster.
+     * Returns the replicas that the directory holds in the cluster of {@code layout}, or null if it has never held any.
      *
-     * @throws IllegalStateException if the file is damaged or of another directory or cluster, or the log that belongs
-     *     to it is gone
+     * @throws IllegalStateException if the file is damaged or belongs to another directory or cluster
      */
     @Override
     public synchronized @Nullable HeldReplicas replicas(ClusterLayout layout) {
@@ -376,9 +394,11 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
             throw new IllegalStateException(unreadable(file, e, START_EMPTY), e);
         }
         if (!replicas.nodeId().equals(nodeId) || !replicas.clusterId().equals(layout.clusterIdText())) {
-            throw new IllegalStateException("file " + file + ": of directory " + replicas.nodeId() + " in cluster "
-                    + replicas.clusterId() + ", here are directory " + nodeId + " and cluster " + layout.clusterIdText()
-                    + "; files of several directories have been mixed: " + START_EMPTY);
+            throw new IllegalStateException(
+                    "file " + file + ": belongs to directory " + replicas.nodeId() + " in cluster "
+                            + replicas.clusterId() + ", but this is directory " + nodeId + " in cluster "
+                            + layout.clusterIdText()
+                            + "; files of several directories have been mixed: " + START_EMPTY);
         }
         lastSaved = replicas;
         return replicas;
@@ -390,14 +410,15 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         lastSaved = replicas;
     }
 
-    /** The latest cluster version that this directory has seen active. */
+    /** Returns the highest cluster version that has been active while this directory was in use. */
     public synchronized int requiredVersion() {
         return savedVersion;
     }
 
     /**
-     * From now on a library that does not understand this cluster version refuses the directory, and says what to do.
-     * Otherwise it would stop at the first command that it does not know, and name only its type.
+     * Records that the directory requires the given cluster version. An older library then rejects the directory with a
+     * helpful message. Otherwise that library would fail at the first unknown command and report only the command's
+     * type code.
      */
     public synchronized void requireVersion(int version) {
         try {
@@ -405,13 +426,17 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                 save(VersionFile.FILE, VersionFile.text(version));
                 savedVersion = version;
             }
-            // The first release does not know that file, but it checks the format of this one.
+            // The first release ignores the version file, but it does check the format of the replicas file.
             if (version > ClusterVersion.FIRST && replicasFormat != HeldReplicas.NEWEST_VERSION && lastSaved != null) {
                 save(HeldReplicas.FILE, lastSaved.toText(HeldReplicas.NEWEST_VERSION));
                 replicasFormat = HeldReplicas.NEWEST_VERSION;
             }
         } catch (UncheckedIOException e) {
-            LOG.debug("dataDirectory = {}: its format is raised with the next change of the catalog", directory, e);
+            LOG.debug(
+                    "dataDirectory = {}: could not record the cluster"
+                            + " version; retrying at the next catalog change",
+                    directory,
+                    e);
         }
     }
 
@@ -434,7 +459,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
             try {
                 lock.close();
             } catch (IOException e) {
-                // What made us give up is thrown; this adds nothing.
+                // The caller throws the original exception, which is more informative.
             }
         }
     }

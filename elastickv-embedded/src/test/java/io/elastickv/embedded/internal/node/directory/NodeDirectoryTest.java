@@ -220,7 +220,7 @@ class NodeDirectoryTest {
             directory.saveReplicas(HeldReplicas.atTheStart(layout("abc"), "n1", "abc"));
             assertThatIllegalStateException()
                     .isThrownBy(() -> directory.replicas(layout))
-                    .withMessageContaining("of directory abc");
+                    .withMessageContaining("belongs to directory abc");
             directory.saveReplicas(replicas);
             ClusterLayout other =
                     new ClusterLayout(List.of(new Member("n1", "127.0.0.1", 7801, directory.nodeId())), 9, 3);
@@ -253,7 +253,7 @@ class NodeDirectoryTest {
             directory.saveLayout(layout("abc"));
             assertThatIllegalStateException()
                     .isThrownBy(directory::layout)
-                    .withMessageContaining("other directories than this one");
+                    .withMessageContaining("lists only other directories for node");
             directory.saveLayout(layout("abc").succeeded("n1", directory.nodeId(), 1));
             assertThat(directory.layout().nodeIdOf("n1")).isEqualTo(directory.nodeId());
             directory.saveLayout(
