@@ -504,8 +504,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         for (int i = 0; i < messages.size(); i++) {
             Outbound outbound = messages.get(i);
             if (outbound.bulk()) {
-                if (!outbound.to().equals(refusedPeer)
-                        && !transport.sendBulk(outbound.to(), groupId, outbound.message())) {
+                if (outbound.to().equals(refusedPeer)
+                        || !transport.sendBulk(outbound.to(), groupId, outbound.message())) {
                     refusedPeer = outbound.to();
                     core.bulkRefused(outbound);
                 }

@@ -37,7 +37,9 @@ final class Failures {
         operation.overloaded = status == Status.OVERLOADED;
         switch (status) {
             case NOT_LEADER -> operation.lastProblem = "no leader is known; the last request went to " + lastAsked;
-            case OVERLOADED -> operation.lastProblem = "the leader has too many pending requests";
+            case OVERLOADED ->
+                operation.lastProblem =
+                        "the leader has too many pending requests, or its log is waiting for a file descriptor";
             case UNKNOWN -> {
                 if (operation.lastProblem.isEmpty()) {
                     operation.lastProblem = "the leader was lost while the request was in progress";

@@ -482,7 +482,7 @@ public final class RaftCore {
     /**
      * Reports that the transport had no room for a {@linkplain Effects.Outbound#bulk() bulk message} of the effects
      * that were taken last. The core sends the entries again later. The host must drop the remaining bulk messages of
-     * those effects to the same peer, which would only be rejected.
+     * those effects to the same peer, which would only be rejected, and report each of them too.
      */
     public void bulkRefused(Effects.Outbound refused) {
         s.checkUsable();

@@ -371,7 +371,7 @@ final class SimNode {
         String refusedPeer = null;
         for (Effects.Outbound out : effects.messages()) {
             if (out.bulk()) {
-                if (!out.to().equals(refusedPeer) && !cluster.sendBulk(this, out.to(), out.message())) {
+                if (out.to().equals(refusedPeer) || !cluster.sendBulk(this, out.to(), out.message())) {
                     refusedPeer = out.to();
                     core().bulkRefused(out);
                 }
