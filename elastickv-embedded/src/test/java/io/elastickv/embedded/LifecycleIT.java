@@ -262,7 +262,7 @@ final class LifecycleIT {
                     .atMost(Duration.ofSeconds(30))
                     .untilAsserted(() -> assertThatThrownBy(() -> alone.awaitReady(Duration.ofSeconds(1)))
                             .hasMessageContaining("the cluster " + cluster)
-                            .hasMessageContaining("Start it again: it comes back to that one"));
+                            .hasMessageContaining("Restart this node to rejoin the original cluster"));
             alone.close();
             try (ElastickvNode returned = builders.get(0).start()) {
                 returned.awaitReady(Duration.ofSeconds(30));

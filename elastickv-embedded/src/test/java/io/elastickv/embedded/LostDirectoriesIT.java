@@ -173,7 +173,7 @@ final class LostDirectoriesIT {
                 Awaitility.await()
                         .atMost(PATIENCE)
                         .untilAsserted(() -> assertThatThrownBy(() -> founder.awaitReady(Duration.ofMillis(100)))
-                                .hasMessageContaining("Start it again: it comes back to that one"));
+                                .hasMessageContaining("Restart this node to rejoin the original cluster"));
                 founder.close();
                 nodes.set(i, builders.get(i).start());
             }

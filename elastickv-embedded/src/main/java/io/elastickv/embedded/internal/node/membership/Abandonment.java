@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes all nodes out of a cluster that its founder has given up (see {@link OtherClusters}).
+ * Takes all nodes out of a cluster that its founder has abandoned (see {@link OtherClusters}).
  *
  * <p>A node that leaves such a cluster notifies the nodes that it is connected to, and they leave in the same way.
  * Nodes that were down or cut off are notified later: the data directory remembers the clusters that it has left, and
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Abandonment {
 
-    /** RPC method: these clusters have been given up. Earlier releases ignore it. */
+    /** The RPC method that announces abandoned clusters. Earlier releases ignore it. */
     static final int METHOD_ABANDONED = 23;
 
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
@@ -130,7 +130,7 @@ public final class Abandonment {
         notifyPeers(List.of(own.clusterIdText()), () -> stop.accept(reason));
     }
 
-    /** Returns the notice that a cluster was given up. */
+    /** Returns the notice that a cluster was abandoned. */
     byte[] noticeOf(ClusterLayout left) {
         return new Notice(self, List.of(left.clusterIdText())).encode();
     }

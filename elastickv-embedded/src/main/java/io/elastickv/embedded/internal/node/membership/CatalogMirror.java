@@ -19,25 +19,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's copy of the catalog. Every node has one, also without a replica of the catalog's group and without
- * storage: nodes tell one another the revision that they know, and who knows less asks for what it lacks. Revisions are
- * committed by the catalog's group before anybody is told of them, so copies differ only in how far they are.
+ * Holds this node's copy of the catalog. Every node has a copy, even a node that is storage-less or has no replica of
+ * the catalog's group.
+ *
+ * <p>Nodes gossip their catalog revision, and a node with an older revision fetches the missing changes. A revision is
+ * published only after the catalog's group has committed it, so two copies can differ only in how recent they are.
  * Thread-safe.
  *
  * <pre>
- * since: revision i64   answer: a {@link CatalogDelta} from that revision, or from 0 if that is too long ago;
- *                      empty if there
- *                               is nothing newer
+ * since:    revision i64
+ * response: a {@link CatalogDelta} from that revision, or from revision 0 if that revision is too old;
+ *           empty if there is no newer revision
  * </pre>
  */
 public final class CatalogMirror {
 
-    /** Told of a later revision, one after the other. */
+    /** Receives catalog changes. Calls are never concurrent. */
     public interface Listener {
         void changed(CatalogState before, CatalogState after);
     }
 
-    /** Asks a node for what came after a revision, as {@link NodeRpc} does. */
+    /** Requests the changes after a revision from a node, normally through {@link NodeRpc}. */
     interface Questions {
         void since(String node, byte[] revision, RpcCallback callback);
     }
@@ -57,12 +59,12 @@ public final class CatalogMirror {
     private final Set<String> asking = ConcurrentHashMap.newKeySet();
     private volatile CatalogState state = CatalogState.EMPTY;
     private volatile CatalogState followed = CatalogState.EMPTY;
-    private CatalogState told = CatalogState.EMPTY;
+    private CatalogState notified = CatalogState.EMPTY;
 
     /**
-     * Knows nothing yet.
+     * Creates an empty copy and registers its RPC handler.
      *
-     * @param notifying calls listeners, one task after the other
+     * @param notifying the executor for the listeners, which must run its tasks sequentially
      */
     public CatalogMirror(String self, NodeRpc rpc, Executor notifying) {
         this(
@@ -72,14 +74,14 @@ public final class CatalogMirror {
         rpc.register(METHOD_SINCE, (from, payload, responder) -> responder.reply(since(payload.getLong())));
     }
 
-    /** One that asks by {@code questions} and answers nobody. */
+    /** Creates an empty copy that fetches changes through {@code questions} and registers no RPC handler. */
     CatalogMirror(String self, Questions questions, Executor notifying) {
         this.self = self;
         this.questions = questions;
         this.notifying = notifying;
     }
 
-    /** Adds a listener, and tells it soon what is known already. */
+    /** Adds a listener. The listener is notified of the current state asynchronously, unless the copy is empty. */
     public void onChange(Listener listener) {
         listeners.add(listener);
         notifying.execute(() -> {
@@ -90,17 +92,17 @@ public final class CatalogMirror {
         });
     }
 
-    /** What is known. */
+    /** Returns the newest known state. */
     public CatalogState state() {
         return state;
     }
 
-    /** What all listeners have been told of; never later than {@link #state}. */
+    /** Returns the newest state that all listeners have processed. It is never newer than {@link #state}. */
     public CatalogState followed() {
         return followed;
     }
 
-    /** Takes a committed revision, if it is later than what is known; whether it was. */
+    /** Replaces the state with a committed revision if that revision is newer. Returns whether the state changed. */
     public boolean adopt(CatalogState later) {
         synchronized (this) {
             if (later.revision() <= state.revision()) {
@@ -112,17 +114,17 @@ public final class CatalogMirror {
             }
             state = later;
         }
-        notifying.execute(this::tell);
+        notifying.execute(this::notifyListeners);
         return true;
     }
 
-    private void tell() {
+    private void notifyListeners() {
         CatalogState before;
         CatalogState after;
         synchronized (this) {
-            before = told;
+            before = notified;
             after = state;
-            told = after;
+            notified = after;
         }
         if (after.revision() > before.revision()) {
             try {
@@ -152,7 +154,7 @@ public final class CatalogMirror {
         return present.since(older == null ? CatalogState.EMPTY : older).encode();
     }
 
-    /** A node says that it knows so much; asks for it if that is more. */
+    /** Handles the revision that a node has reported. If the revision is newer, fetches the changes from that node. */
     void heard(String node, long revision) {
         CatalogState present = state;
         if (revision <= present.revision() || node.equals(self) || !asking.add(node)) {
@@ -177,7 +179,7 @@ public final class CatalogMirror {
 
             @Override
             public void failure(RpcFailure failure) {
-                asking.remove(node); // it is heard of again soon
+                asking.remove(node); // The next gossip message triggers a retry.
             }
         });
     }

@@ -36,8 +36,8 @@ public final class ClusterEntry {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterEntry.class);
     private static final long POLL_MILLIS = 100;
     private static final int MAX_REFUSALS = 3;
-    private static final long FOUNDING_PATIENCE_NANOS = 10_000_000_000L;
-    private static final long COME_BACK_NANOS = 1_000_000_000L;
+    private static final long FOUNDING_TIMEOUT_NANOS = 10_000_000_000L;
+    private static final long REJOIN_RETRY_NANOS = 1_000_000_000L;
 
     private final NodeConfig config;
     private final NodeConfig.Contacts contacts;
@@ -51,7 +51,7 @@ public final class ClusterEntry {
     private volatile @Nullable Joining joining;
     private volatile @Nullable ClusterSearch search;
 
-    /** Registers what it answers. */
+    /** Registers the handler for hello requests. */
     public ClusterEntry(NodeContext context, Membership membership) {
         this.config = context.config();
         this.contacts = config.network().contacts();
@@ -68,7 +68,7 @@ public final class ClusterEntry {
                                 greeting.answer(Hello.decode(payload), hello -> responder.reply(hello.encode())));
     }
 
-    /** What the node says of itself now. */
+    /** Returns the hello that currently describes this node. */
     public Hello hello() {
         return greeting.hello();
     }
@@ -86,9 +86,9 @@ public final class ClusterEntry {
     }
 
     /**
-     * Brings the network up.
+     * Starts the network.
      *
-     * @throws IllegalStateException if the port can't be used
+     * @throws IllegalStateException if the port cannot be used
      */
     public void startNetwork() {
         try {
@@ -106,9 +106,11 @@ public final class ClusterEntry {
     }
 
     /**
-     * Brings the node into a cluster as its configuration says: the one that it is to join, one of its own, or that of
-     * the seeds. One of its own is there when this returns, unless it turns out that a cluster knows this node.
-     * {@code entered} and {@code refused} are called on the control thread.
+     * Starts to bring the node into a cluster. Depending on the configuration, the node joins an existing cluster,
+     * searches for one by discovery, founds its own, or forms one with the seeds.
+     *
+     * <p>If the node founds its own cluster, this method waits for the founding, unless an existing cluster turns out
+     * to know the node. {@code entered} and {@code refused} are called on the control thread.
      */
     public void enter(Consumer<ClusterLayout> entered, Consumer<String> refused) {
         if (!contacts.join().isEmpty()) {
@@ -124,7 +126,7 @@ public final class ClusterEntry {
     }
 
     private void search(Consumer<ClusterLayout> entered, Consumer<String> refused) {
-        ClusterSearch way = new ClusterSearch(
+        ClusterSearch attempt = new ClusterSearch(
                 hello(null), contacts.founder(), this::searched, this::hasLeft, channel.rpc()::call, found -> {
                     if (found == null) {
                         form(List.of(channel.localAddress()), entered, refused);
@@ -134,11 +136,14 @@ public final class ClusterEntry {
                         join(List.of(), entered, refused);
                     }
                 });
-        search = way;
-        threads.soonAndWhile(POLL_MILLIS, way::poll);
+        search = attempt;
+        threads.soonAndWhile(POLL_MILLIS, attempt::poll);
     }
 
-    /** Whoever looks for this node may remember it, and the discovery may be late. */
+    /**
+     * Returns the addresses to search. The result is marked as incomplete if the discovery omits a node that is
+     * contacting this node, because that node may remember this node and the discovery may lag behind.
+     */
     private Discovered searched() {
         Discovered found = discoveredAnd(contacts.seeds());
         List<PeerAddress> unnamed = callers().stream()
@@ -146,7 +151,9 @@ public final class ClusterEntry {
                 .toList();
         return unnamed.isEmpty()
                 ? found
-                : new Discovered(found.others(), "the discovery does not name " + unnamed + ", which call this node");
+                : new Discovered(
+                        found.others(),
+                        "the nodes at " + unnamed + " are contacting this node, but the discovery does not list them");
     }
 
     private Discovered discoveredAnd(List<PeerAddress> listed) {
@@ -164,7 +171,7 @@ public final class ClusterEntry {
 
     private void found(Consumer<ClusterLayout> entered, Consumer<String> refused) {
         CountDownLatch founded = new CountDownLatch(1);
-        Formation way = form(
+        Formation attempt = form(
                 List.of(channel.localAddress()),
                 layout -> {
                     try {
@@ -177,22 +184,22 @@ public final class ClusterEntry {
                     refused.accept(reason);
                     founded.countDown();
                 });
-        long deadlineNanos = System.nanoTime() + FOUNDING_PATIENCE_NANOS;
+        long deadlineNanos = System.nanoTime() + FOUNDING_TIMEOUT_NANOS;
         try {
-            while (!way.isRemembered()
+            while (!attempt.isRemembered()
                     && System.nanoTime() - deadlineNanos < 0
                     && !founded.await(10, TimeUnit.MILLISECONDS)) {
-                // Who starts a node that is alone need not wait for it to be ready.
+                // Wait here, so that the application can use a single node immediately after starting it.
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
+            throw new IllegalStateException("node " + config.name() + " was interrupted while founding its cluster", e);
         }
     }
 
-    /** Forms a cluster of the seeds, once all of them are there, or finds the one that they are. */
+    /** Forms a cluster once all seeds have responded, or finds the cluster to which the seeds already belong. */
     private Formation form(List<PeerAddress> seeds, Consumer<ClusterLayout> formed, Consumer<String> refused) {
-        Formation way = new Formation(
+        Formation attempt = new Formation(
                 hello(null),
                 seeds,
                 this::callers,
@@ -207,10 +214,10 @@ public final class ClusterEntry {
                     join(others, formed, refused);
                 },
                 refused);
-        formation = way;
-        greeting.forms(way);
-        threads.soonAndWhile(POLL_MILLIS, way::poll);
-        return way;
+        formation = attempt;
+        greeting.forms(attempt);
+        threads.soonAndWhile(POLL_MILLIS, attempt::poll);
+        return attempt;
     }
 
     private List<PeerAddress> callers() {
@@ -221,9 +228,9 @@ public final class ClusterEntry {
                 .toList();
     }
 
-    /** Joins the cluster that has members at these addresses. */
+    /** Joins the cluster that has members at the given addresses. */
     private void join(List<PeerAddress> members, Consumer<ClusterLayout> joined, Consumer<String> refused) {
-        Joining way = new Joining(
+        Joining attempt = new Joining(
                 new JoinProtocol.Join(
                         config.name(),
                         Objects.requireNonNull(directory).nodeId(),
@@ -236,29 +243,33 @@ public final class ClusterEntry {
                 channel.rpc()::call,
                 layout -> threads.control(() -> joined.accept(layout)),
                 refused);
-        joining = way;
-        threads.soonAndWhile(POLL_MILLIS, way::poll);
+        joining = attempt;
+        threads.soonAndWhile(POLL_MILLIS, attempt::poll);
     }
 
-    /** Joins the cluster that has given this node up, with the directory that it has: what is in it is replaced. */
+    /**
+     * Rejoins the cluster after the cluster has removed this node. The node keeps its data directory, but the
+     * directory's contents are replaced.
+     */
     public void comeBack() {
         ClusterLayout known = Objects.requireNonNull(membership.layout());
         join(
                 addresses(known),
                 joined -> {
-                    // Who was asked may not have heard yet that it was given up, and take it for a member.
+                    // The member that responded may not know of the removal yet and may still list this node, so try
+                    // again.
                     if (joined.isOlderThan(known)) {
-                        threads.after(COME_BACK_NANOS, () -> threads.control(this::comeBack));
+                        threads.after(REJOIN_RETRY_NANOS, () -> threads.control(this::comeBack));
                     }
                 },
-                reason ->
-                        LOG.error("node {} cannot join again, it stores nothing any more: {}", config.name(), reason));
+                reason -> LOG.error(
+                        "node {} cannot rejoin its cluster and no longer stores data: {}", config.name(), reason));
     }
 
     /**
-     * How the node is reached, and whom it looks for at the start.
+     * Returns the transport configuration, including the node's own address and the addresses to contact at startup.
      *
-     * @param directory null if the node is storage-less
+     * @param directory the data directory, or null if the node is storage-less
      */
     public static ChannelConfig channel(NodeConfig config, @Nullable NodeDirectory directory, ClusterVersion version) {
         long incarnation = directory == null ? System.currentTimeMillis() : directory.incarnation();
@@ -277,7 +288,10 @@ public final class ClusterEntry {
                 .build();
     }
 
-    /** The lists may say where the members have moved to, or name second addresses of them, as a discovery may. */
+    /**
+     * Returns the discovery for a node that is already a member. Without a configured discovery, listed addresses that
+     * the layout lacks serve as one, because they may be new or additional addresses of members.
+     */
     private static @Nullable Callable<List<PeerAddress>> discoveryOfMember(
             NodeConfig.Contacts contacts, ClusterLayout known) {
         List<PeerAddress> unknown = contacts.listed().stream()
@@ -292,12 +306,12 @@ public final class ClusterEntry {
                 .toList();
     }
 
-    /** What is in the way as long as the node is in no cluster. */
+    /** Describes why the node is not in a cluster yet. */
     public String problem() {
         return withRefusals(waitsFor());
     }
 
-    /** A problem, and the refused connections that may be its cause. */
+    /** Appends recently refused connections to the description of a problem, because they may be its cause. */
     public String withRefusals(String problem) {
         return Stream.concat(Stream.of(problem), channel.refusals().stream().limit(MAX_REFUSALS))
                 .collect(Collectors.joining("; "));
@@ -305,15 +319,15 @@ public final class ClusterEntry {
 
     private String waitsFor() {
         ClusterSearch searching = search;
-        Joining way = joining;
+        Joining attempt = joining;
         Formation forming = formation;
-        if (way != null) {
-            return "it has not joined its cluster: " + way.problem();
+        if (attempt != null) {
+            return "the node has not joined its cluster: " + attempt.problem();
         }
-        return forming != null ? forming.problem() : searching != null ? searching.problem() : "it is starting";
+        return forming != null ? forming.problem() : searching != null ? searching.problem() : "the node is starting";
     }
 
-    /** Gives up. */
+    /** Stops all attempts to enter a cluster. */
     public void stop() {
         ClusterSearch searching = search;
         if (searching != null) {
@@ -323,9 +337,9 @@ public final class ClusterEntry {
         if (forming != null) {
             forming.stop();
         }
-        Joining way = joining;
-        if (way != null) {
-            way.stop();
+        Joining attempt = joining;
+        if (attempt != null) {
+            attempt.stop();
         }
     }
 }

@@ -19,9 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the nodes that the discovery finds whether they are in a cluster. If none is, the founder founds one, but only
- * after every one has said so: whoever is silent may hold the data of a cluster that the founder has forgotten.
- * Thread-safe; the outcome is told once.
+ * Searches for a cluster among the nodes that the discovery returns.
+ *
+ * <p>If none of those nodes is in a cluster, the designated founder founds a new cluster. The founder waits until every
+ * node has responded, because a silent node may hold the data of a cluster that the founder has forgotten. Thread-safe.
+ * The outcome is reported once.
  */
 final class ClusterSearch {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
@@ -39,8 +41,10 @@ final class ClusterSearch {
     private int polls;
 
     /**
-     * @param left whether the node has left this cluster: it does not go back there
-     * @param outcome told the cluster that was found, or null if this node is to found one
+     * Creates a search.
+     *
+     * @param left tests whether this node has left the given cluster, which it then does not enter again
+     * @param outcome receives the cluster that was found, or null if this node should found a cluster
      */
     ClusterSearch(
             Hello self,
@@ -57,7 +61,7 @@ final class ClusterSearch {
         this.outcome = outcome;
     }
 
-    /** To be called by one thread a few times a second; returns whether again. */
+    /** Queries the discovered nodes. One thread must call this method a few times per second until it returns false. */
     boolean poll() {
         if (done.get()) {
             return false;
@@ -94,7 +98,8 @@ final class ClusterSearch {
                 ClusterLayout layout = hello.layout();
                 if (layout != null && !left.test(layout)) {
                     finish(layout);
-                } else if (!hello.name().equals(self.name())) { // two founders of one name would found two clusters
+                    // Two founders with the same name would found two clusters.
+                } else if (!hello.name().equals(self.name())) {
                     inNoCluster.add(address);
                 }
             }
@@ -112,7 +117,7 @@ final class ClusterSearch {
         }
     }
 
-    /** What it waits for. */
+    /** Describes why the search has not finished. */
     String problem() {
         Discovered found = discovery.get();
         String gap = gap(found);
@@ -121,15 +126,17 @@ final class ClusterSearch {
             return seen;
         }
         if (isFounder()) {
-            return seen + ". It founds one when all have answered, each under a name of its own";
+            return seen
+                    + ". This node founds a cluster once all discovered nodes have answered"
+                    + " and none of them has this node's name";
         }
         return seen
                 + (founder == null
-                        ? ". For the first start of a cluster name one node with founder(...)"
-                        : ". It waits for node " + founder + " to found one");
+                        ? ". To start a new cluster, designate one node with founder(...)"
+                        : ". This node is waiting for node " + founder + " to found the cluster");
     }
 
-    /** Tells nothing from now on. */
+    /** Stops the search without reporting an outcome. */
     void stop() {
         done.set(true);
     }

@@ -10,7 +10,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Explains which initial member has the wrong settings, taking those of the majority as right. */
+/** Explains which initial member has the wrong settings. The most common settings are assumed to be correct. */
 final class Disagreement {
 
     private record Setting(String name, Function<Hello, Object> value, String rule) {}
@@ -23,22 +23,23 @@ final class Disagreement {
     private Disagreement() {}
 
     /**
-     * Looks for one.
+     * Checks whether the initial members agree.
      *
-     * @param answers what those that are known say, by the address that the seeds name
-     * @return what is wrong and what to do; null if nothing is
+     * @param answers the hellos received so far, by seed address
+     * @return a description of the conflict and its remedy, or null if the members agree
      */
     static @Nullable String among(Map<String, Hello> answers) {
         for (Map.Entry<String, Hello> answer : answers.entrySet()) {
             String address = answer.getValue().address().toString();
             if (!address.equals(answer.getKey())) {
-                return "seed " + answer.getKey() + " answers as " + address + ": name it in the seeds by that address";
+                return "seed " + answer.getKey() + " reports its address as " + address
+                        + ". Use that address in the seeds";
             }
         }
         for (List<Hello> same : grouped(answers, Hello::name)) {
             if (same.size() > 1) {
                 return "the nodes at " + joined(same, hello -> hello.address().toString()) + " are all named "
-                        + same.get(0).name() + ": give each a name of its own, and start it again";
+                        + same.get(0).name() + ". Give each node a unique name, and restart the renamed nodes";
             }
         }
         for (Setting setting : SETTINGS) {
@@ -50,7 +51,7 @@ final class Disagreement {
         return null;
     }
 
-    /** Those with equal values together, the most first. */
+    /** Groups the hellos by the given value, with the largest group first. */
     private static List<List<Hello>> grouped(Map<String, Hello> answers, Function<Hello, Object> value) {
         Map<Object, List<Hello>> groups = new LinkedHashMap<>();
         answers.values()
@@ -69,9 +70,9 @@ final class Disagreement {
         boolean clear = groups.get(0).size() > groups.get(1).size();
         String wrong = clear
                 ? joined(groups.stream().skip(1).flatMap(List::stream).toList(), Hello::name)
-                : "whichever is wrong";
-        return "the initial members were started differently, " + values + ": " + setting.rule + ". Correct " + wrong
-                + " and start it again";
+                : "the misconfigured node";
+        return "the initial members were started with different settings: " + values + ", but " + setting.rule
+                + ". Correct " + wrong + " and start it again";
     }
 
     private static String joined(List<Hello> hellos, Function<Hello, String> text) {

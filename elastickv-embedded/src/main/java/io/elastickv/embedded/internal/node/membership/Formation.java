@@ -27,46 +27,51 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds or forms the cluster. The first start of a cluster is static, as etcd's: every initial member has the same list
- * of seeds, the addresses of all of them. Each asks every other who it is until all have answered; the layout is a pure
- * function of the answers, so that all compute the same one, and each makes it durable before it takes part. The
- * identities in it are those of the data directories: a member that comes back without its directory is told the layout
- * as well, but has to wait until the others take its new directory for the one of that member; it takes part without
- * the replicas that it had, since it would vote as if it remembered.
+ * Forms a cluster from the seeds, or finds the cluster to which the seeds already belong.
  *
- * <p>Whoever is without a directory may be remembered by members that are no seeds, as they joined later. Those know
- * where it was and look for it there all the time, so it listens for a moment before it offers to form a cluster with
- * the others; and it does not while somebody remembers it.
+ * <p>As in etcd, the first start of a cluster is static. Every initial member has the same seed list, which contains
+ * the addresses of all initial members. Each member sends hello requests to the others until all have responded. The
+ * layout is a pure function of the responses, so all members compute the same layout. Each member saves the layout to
+ * disk before it participates in the cluster.
  *
- * <p>Members that were started with different settings wait, and say so, until whoever is wrong comes back corrected:
- * one mistake must not end those without one. What a member said last counts.
+ * <p>The layout identifies members by their data directories. A member that returns without its directory also receives
+ * the layout, but must wait until the other members accept the new directory. The member then participates without its
+ * former replicas, because those would vote as if they still had their logs.
  *
- * <p>Thread-safe; the outcome is told once.
+ * <p>A node with an empty directory may be known to members that joined later and are therefore not seeds. Those
+ * members keep trying to contact the node at its old address. The node therefore listens briefly before it offers to
+ * form a cluster, and makes no offer while any member remembers it.
+ *
+ * <p>Members that were started with different settings log the conflict and wait until the misconfigured member
+ * restarts with corrected settings. One member's mistake must not stop the others. Only the latest hello of each member
+ * counts.
+ *
+ * <p>Thread-safe. The outcome is reported once.
  */
 final class Formation {
 
     private static final Logger LOG = LoggerFactory.getLogger(Formation.class);
 
-    /** RPC method: who are you. */
+    /** The RPC method by which two nodes exchange their {@link Hello}. */
     static final int METHOD_HELLO = 1;
 
     /**
-     * So long it listens: members look for each other every 300 ms at the latest, and it is asked for 100 ms after
-     * that.
+     * The number of polls for which a node listens before it offers to form a cluster. Members try to contact each
+     * other at least every 300 ms, and the next poll queries such a caller within another 100 ms.
      */
     static final int LISTENING_POLLS = 4;
 
     private static final long HELLO_TIMEOUT_NANOS = 1_000_000_000L;
     private static final long REPORT_EVERY_NANOS = 5_000_000_000L;
 
-    /** Asks whoever listens at an address, as {@link NodeRpc} does. */
+    /** Sends an RPC to the node at an address, normally through {@link NodeRpc}. */
     interface Questions {
         /** See {@link NodeRpc#call(PeerAddress, int, byte[], long, RpcCallback)}. */
         void ask(PeerAddress address, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }
 
     private final Hello self;
-    /** What it says as long as it does not offer to form a cluster. */
+    /** The hello that this node sends while it does not offer to form a cluster. */
     private final Hello guest;
 
     private final List<PeerAddress> seeds;
@@ -74,35 +79,39 @@ final class Formation {
     private final Predicate<ClusterLayout> left;
     private final Questions questions;
     private final Consumer<ClusterLayout> formed;
-    private final Consumer<PeerAddress> givenUp;
+    private final Consumer<PeerAddress> removed;
     private final Consumer<String> refused;
-    /** What those that belong to no cluster said last, by the seed that they are. */
+    /** The latest hellos of the seeds that belong to no cluster, by seed address. */
     private final Map<String, Hello> answers = new TreeMap<>();
 
-    /** Why those that belong to a cluster do not let this node in, likewise. */
-    private final Map<String, String> strangers = new TreeMap<>();
+    /** The reasons why seeds that belong to a cluster do not admit this node, by seed address. */
+    private final Map<String, String> rejections = new TreeMap<>();
 
-    /** Those that know this node with another directory, or have given it up, seeds or not. */
+    /**
+     * The addresses of all nodes, seeds or not, whose cluster has removed this node or knows it with another data
+     * directory.
+     */
     private final Set<String> remembering = new TreeSet<>();
 
     private @Nullable String disagreement;
     private int polls;
-    /** The callers that have said who they are, and those that have not yet. */
-    private final Set<PeerAddress> heardCallers = new HashSet<>();
+    /** The callers that have responded to a hello request. {@code pendingCallers} holds the remaining callers. */
+    private final Set<PeerAddress> answeredCallers = new HashSet<>();
 
-    private Set<PeerAddress> unheard = Set.of();
+    private Set<PeerAddress> pendingCallers = Set.of();
     private volatile boolean done;
     private long reportAtNanos = System.nanoTime() + REPORT_EVERY_NANOS;
 
     /**
-     * A formation for the node that says {@code self}.
+     * Creates a formation for the node that {@code self} describes.
      *
-     * @param callers the nodes with data that look for this one now, wherever they know it from
-     * @param left whether the node has left this cluster: it does not go back there
-     * @param formed told the layout, on a transport thread or within {@link #poll}
-     * @param givenUp told that the cluster was formed with this node, has given it up, and would let it join; and by
-     *     whom
-     * @param refused told why this node can't take part
+     * @param callers returns the data-storing nodes that are currently contacting this node, whether or not they are
+     *     seeds
+     * @param left tests whether this node has left the given cluster, which it then does not enter again
+     * @param formed receives the layout, on a transport thread or within {@link #poll}
+     * @param removed receives the address of a member if this node was an initial member, has been removed, and may
+     *     join again
+     * @param refused receives the reason why this node cannot enter the cluster
      */
     Formation(
             Hello self,
@@ -111,7 +120,7 @@ final class Formation {
             Predicate<ClusterLayout> left,
             Questions questions,
             Consumer<ClusterLayout> formed,
-            Consumer<PeerAddress> givenUp,
+            Consumer<PeerAddress> removed,
             Consumer<String> refused) {
         this.self = self;
         this.guest = self.asGuest();
@@ -120,15 +129,16 @@ final class Formation {
         this.left = left;
         this.questions = questions;
         this.formed = formed;
-        this.givenUp = givenUp;
+        this.removed = removed;
         this.refused = refused;
         answers.put(self.address().toString(), self);
     }
 
     /**
-     * Asks whoever has not answered yet, or has to be corrected; to be called a few times a second.
+     * Queries the seeds that have not responded yet, or all seeds while their settings conflict. Call this method a few
+     * times per second.
      *
-     * @return whether it is to be called again
+     * @return true if the formation is still in progress
      */
     boolean poll() {
         if (done) {
@@ -137,13 +147,13 @@ final class Formation {
         List<PeerAddress> calling = self.storageless() ? List.of() : callers.get();
         synchronized (this) {
             polls++;
-            unheard = calling.stream()
+            pendingCallers = calling.stream()
                     .filter(caller -> seeds.stream().noneMatch(caller::isSameAs))
                     .collect(Collectors.toCollection(HashSet::new));
-            calling = List.copyOf(unheard);
-            unheard.removeAll(heardCallers);
+            calling = List.copyOf(pendingCallers);
+            pendingCallers.removeAll(answeredCallers);
         }
-        calling.forEach(caller -> ask(caller, this::heardCaller));
+        calling.forEach(caller -> ask(caller, this::onCallerHello));
         unsettled().forEach(seed -> ask(seed, this::heard));
         conclude();
         long now = System.nanoTime();
@@ -167,22 +177,25 @@ final class Formation {
 
             @Override
             public void failure(RpcFailure failure) {
-                // Not up yet, most likely; it is asked again.
+                // The node is probably not up yet. The next poll retries.
             }
         });
     }
 
-    /** Who remembers this node is to recognise it; for the others to count on it, it must be free. */
+    /**
+     * Returns the hello to send to an address. A node that remembers this node gets the real hello, so that it can
+     * recognize the new directory. Other nodes get the real hello only while this node offers to form a cluster.
+     */
     private synchronized Hello helloTo(PeerAddress address) {
         return isOffering() || remembering.contains(address.toString()) ? self : guest;
     }
 
-    /** Whether the others may form a cluster with this node, as far as it knows. */
+    /** Returns whether this node currently offers to form a new cluster. */
     synchronized boolean isOffering() {
-        return polls > LISTENING_POLLS && remembering.isEmpty() && unheard.isEmpty();
+        return polls > LISTENING_POLLS && remembering.isEmpty() && pendingCallers.isEmpty();
     }
 
-    /** Whether a cluster was found that this node belongs to, or did. */
+    /** Returns whether a cluster was found of which this node is or was a member. */
     synchronized boolean isRemembered() {
         return !remembering.isEmpty();
     }
@@ -194,43 +207,45 @@ final class Formation {
                 .toList();
     }
 
-    /** What it waits for. */
+    /** Describes why the formation has not finished. */
     synchronized String problem() {
         if (self.storageless()) {
-            return "no cluster was found: none of " + seeds + " says that it belongs to one";
+            return "no cluster was found: none of " + seeds + " reports that it belongs to a cluster";
         }
         if (!remembering.isEmpty()) {
-            return "the cluster that " + remembering
-                    + " belong to knows this node with another data directory, and has not noticed yet that it is gone."
-                    + " If that cluster is not wanted any more, stop its nodes and start this one again";
+            return "the cluster of the nodes at " + remembering
+                    + " knows this node with another data directory, and has not yet"
+                    + " noticed that the old directory is gone."
+                    + " If that cluster is no longer needed, stop its nodes and restart this node";
         }
         if (disagreement != null) {
             return "the cluster has not formed: " + disagreement;
         }
-        if (!strangers.isEmpty()) {
-            return String.join("; ", strangers.values());
+        if (!rejections.isEmpty()) {
+            return String.join("; ", rejections.values());
         }
         return self.storageless()
                 ? "no member of a cluster was found at " + seeds
                 : "the cluster has not formed: no answer yet from "
-                        + Stream.concat(unsettled().stream(), unheard.stream()).toList();
+                        + Stream.concat(unsettled().stream(), pendingCallers.stream())
+                                .toList();
     }
 
-    /** Another node has asked this one: what it says of itself is as good as its answer. */
+    /** Handles another node's hello request. The request describes its sender just as a response would. */
     void asked(Hello question) {
         if (seeds.contains(question.address())) {
             heard(question.address(), question);
         }
     }
 
-    /** Takes what another node said of itself. */
+    /** Handles the hello of a seed. */
     void heard(PeerAddress seed, Hello hello) {
         if (done) {
             return;
         }
         ClusterLayout layout = hello.layout();
         if (layout != null && left.test(layout)) {
-            return; // its other members will leave it, too
+            return; // The other members will leave that cluster too.
         }
         if (layout != null) {
             synchronized (this) {
@@ -245,20 +260,20 @@ final class Formation {
         synchronized (this) {
             remembering.remove(seed.toString());
             if (hello.storageless()) {
-                answers.remove(seed.toString()); // nothing to form with it, or not now
+                answers.remove(seed.toString()); // The seed is storage-less, or does not offer to form a cluster yet.
                 return;
             }
-            strangers.remove(seed.toString());
+            rejections.remove(seed.toString());
             answers.put(seed.toString(), hello);
         }
         conclude();
     }
 
     /**
-     * Takes what a node said that looks for this one and is no seed: it matters only if it knows this node from a
-     * cluster.
+     * Handles the hello of a node that is contacting this node but is not a seed. The hello matters only if the
+     * sender's cluster knows this node.
      */
-    private void heardCaller(PeerAddress caller, Hello hello) {
+    private void onCallerHello(PeerAddress caller, Hello hello) {
         if (done) {
             return;
         }
@@ -269,7 +284,7 @@ final class Formation {
             adopt(caller, hello, layout);
         }
         synchronized (this) {
-            heardCallers.add(caller);
+            answeredCallers.add(caller);
             if (!remembers) {
                 remembering.remove(caller.toString());
             }
@@ -286,19 +301,22 @@ final class Formation {
             synchronized (this) {
                 remembering.add(seed.toString());
             }
-            finish(() -> givenUp.accept(seed));
+            finish(() -> removed.accept(seed));
         } else if (member == null) {
-            estranged(
+            rejectedBy(
                     seed,
-                    "the cluster " + layout.clusterIdText() + " that node " + from.name() + " at " + from.address()
-                            + " belongs to was formed without a member named " + self.name()
-                            + ": a node that is no initial member joins it, with join(" + from.address()
+                    "node " + from.name() + " at " + from.address() + " belongs to cluster " + layout.clusterIdText()
+                            + ", which was formed without a member named " + self.name()
+                            + ". To add this node to that cluster, use join(" + from.address()
                             + ") instead of seeds. If " + from.name()
-                            + " is wrong there, start it with the same seeds as this node and an empty directory");
+                            + " should not be in that cluster, start it with the same seeds as"
+                            + " this node and an empty directory");
         } else if (!member.isAt(self.address()) && !layout.knows(self.name(), self.nodeId())) {
             finish(() -> refused.accept("address = " + self.address() + ": the cluster knows node " + self.name()
-                    + " at " + member.address() + ". A member moves with its data directory;"
-                    + " with an empty one start it there, or with a discovery instead of seeds"));
+                    + " at " + member.address()
+                    + ". A member can change its address if it keeps its data directory."
+                    + " With an empty directory, start the node at its old address, or"
+                    + " use a discovery instead of seeds"));
         } else if (self.nodeId().equals(layout.nodeIdOf(self.name()))) {
             finish(() -> formed.accept(layout));
         } else if (layout.knows(self.name(), self.nodeId())) {
@@ -311,21 +329,24 @@ final class Formation {
     private synchronized void waitForRecognition(PeerAddress seed) {
         if (remembering.isEmpty()) {
             LOG.warn(
-                    "node {}: the cluster knows it with another data directory; it comes back with an empty one as"
-                            + " soon as the members have noticed that the former is gone",
+                    "node {}: the cluster knows this node with another data directory. The node rejoins with its empty"
+                            + " directory as soon as the members have noticed that the old directory is gone",
                     self.name());
         }
         remembering.add(seed.toString());
     }
 
-    /** One seed that formed a cluster without this node may be wrong itself; most of them are not. */
-    private void estranged(PeerAddress seed, String why) {
+    /**
+     * Records that a seed belongs to a cluster that does not include this node. A single seed may itself be
+     * misconfigured, so this node is refused only once a majority of the seeds report this.
+     */
+    private void rejectedBy(PeerAddress seed, String why) {
         boolean most;
         synchronized (this) {
-            if (!why.equals(strangers.put(seed.toString(), why))) {
-                LOG.warn("node {} waits: {}", self.name(), why);
+            if (!why.equals(rejections.put(seed.toString(), why))) {
+                LOG.warn("node {} is waiting for its cluster: {}", self.name(), why);
             }
-            most = strangers.size() > seeds.size() / 2;
+            most = rejections.size() > seeds.size() / 2;
         }
         if (most) {
             finish(() -> refused.accept(why));
@@ -342,7 +363,7 @@ final class Formation {
             disagreement = Disagreement.among(answers);
             if (disagreement != null) {
                 if (!disagreement.equals(before)) {
-                    LOG.warn("node {} waits: {}", self.name(), disagreement);
+                    LOG.warn("node {} is waiting to form its cluster: {}", self.name(), disagreement);
                 }
                 return;
             }
@@ -368,12 +389,12 @@ final class Formation {
         outcome.run();
     }
 
-    /** Tells nothing from now on. */
+    /** Stops the formation without reporting an outcome. */
     void stop() {
         done = true;
     }
 
-    /** The seeds as hellos compare them. */
+    /** Returns the seeds in the canonical form in which hellos are compared. */
     static List<String> ordered(List<PeerAddress> seeds) {
         TreeSet<String> ordered = new TreeSet<>();
         for (PeerAddress seed : seeds) {

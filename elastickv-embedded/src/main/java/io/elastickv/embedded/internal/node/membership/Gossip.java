@@ -28,12 +28,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exchanges node status: attributes, directories, and the leaders and members of shards, which nodes without a replica
- * need for routing. Only hints: whoever gets a request decides by its own state. Thread-safe.
+ * Exchanges status messages between nodes. A status contains the node's attributes, the identities of data directories,
+ * and the leaders and members of shards. Nodes without a replica of a shard need this information for routing. The
+ * routing information is only a hint, because the node that receives a request decides from its own state. Thread-safe.
  */
 public final class Gossip {
 
-    /** Told that a shard's leader became known, or another. */
+    /** Is notified when the known leader of a shard changes. */
     public interface LeaderListener {
         void leaderChanged(int shard, long term, @Nullable String leader);
     }
@@ -56,9 +57,9 @@ public final class Gossip {
     private final Map<String, String> attributes = new ConcurrentHashMap<>();
 
     /**
-     * Registers what it answers.
+     * Registers the handler for status messages.
      *
-     * @param clock told what the other members' clocks say, and says what they are told
+     * @param clock receives the other members' clock readings, and supplies the reading that this node sends
      */
     public Gossip(
             NodeContext context,
@@ -82,25 +83,26 @@ public final class Gossip {
         channel.rpc().register(ControlProtocol.METHOD_STATUS, (from, payload, responder) -> {
             NodeStatus status = NodeStatus.decode(payload);
             if (from.isEmpty()) {
-                // Another process has its name: nothing is told there, so it gets all when it asks.
+                // Another process has the sender's name, so no gossip is sent to the sender. Always respond with the
+                // full status instead.
                 responder.reply(own().encode());
                 return;
             }
             responder.reply(answer(status));
-            heard(from, status);
+            onStatus(from, status);
         });
     }
 
-    /** What this node would tell now. */
+    /** Returns this node's current status. */
     public NodeStatus own() {
-        Map<Integer, NodeStatus.Shard> told = new TreeMap<>();
+        Map<Integer, NodeStatus.Shard> reported = new TreeMap<>();
         shards.forEach((id, host) -> {
             ReplicaStatus status = host.group().status();
             boolean leads = status.role() == Role.LEADER;
             if (leads || status.leader() == null) {
                 Configuration committed = members.of(id);
                 boolean asFormed = committed == null || members.isAsFormed(id, committed);
-                told.put(id, new NodeStatus.Shard(status.term(), leads, asFormed ? null : committed));
+                reported.put(id, new NodeStatus.Shard(status.term(), leads, asFormed ? null : committed));
             }
         });
         return new NodeStatus(
@@ -111,7 +113,7 @@ public final class Gossip {
                 catalog.state().revision(),
                 new TreeMap<>(attributes),
                 successions(),
-                told,
+                reported,
                 config.consensus().maxVersion(),
                 clock.ownMillis(),
                 router.fullNodes().contains(config.name()));
@@ -122,7 +124,7 @@ public final class Gossip {
         return layout == null ? List.of() : layout.successions();
     }
 
-    /** Tells all nodes that are reachable. */
+    /** Sends this node's status to all reachable nodes. */
     public void tell() {
         byte[] bytes = own().encode();
         for (String peer : peers.others()) {
@@ -130,32 +132,35 @@ public final class Gossip {
                 @Override
                 public void success(ByteBuffer answer) {
                     if (answer.hasRemaining()) {
-                        heard(peer, NodeStatus.decode(answer));
+                        onStatus(peer, NodeStatus.decode(answer));
                     }
                 }
 
                 @Override
                 public void failure(RpcFailure cause) {
-                    // It is told again soon.
+                    // The status is sent again soon.
                 }
             });
         }
     }
 
-    /** The answer to what {@code from} told: the own status, if it does not know what it must. */
+    /**
+     * Returns the response to a status. The response is this node's status if the sender has other directory
+     * replacements or an older catalog revision, and is empty otherwise.
+     */
     private byte[] answer(NodeStatus status) {
         boolean knowsAll = status.successions().equals(successions())
                 && status.catalogRevision() >= catalog.state().revision();
         return knowsAll ? NOTHING : own().encode();
     }
 
-    /** Takes what {@code from} told. */
-    private void heard(String from, NodeStatus status) {
+    /** Applies the status that node {@code from} has sent. */
+    private void onStatus(String from, NodeStatus status) {
         if (!status.successions().equals(successions())) {
             membership.successions(status.successions());
         }
         if (identities.isReplaced(from, status.nodeId())) {
-            return; // it is being told so
+            return; // The sender's directory has been replaced, and the sender is being notified of that.
         }
         peers.heard(from, status);
         router.fullNodes().set(from, status.full() && peers.isUp(from));
@@ -179,7 +184,8 @@ public final class Gossip {
                         && shard.term() >= route.term()
                         && !shards.containsKey(id)
                         && route.forget(from)) {
-                    listener.leaderChanged(id, route.term(), null); // nobody may follow who would tell
+                    // Report this now, because a new leader may never be elected.
+                    listener.leaderChanged(id, route.term(), null);
                 }
             }
             if (route != null && shard.leads() && route.learn(shard.term(), from)) {
@@ -189,9 +195,9 @@ public final class Gossip {
     }
 
     /**
-     * Attaches a text to this node.
+     * Sets an attribute of this node.
      *
-     * @throws InvalidRequestException if there are too many
+     * @throws InvalidRequestException if the attribute is new and the node already has {@code most} attributes
      */
     public void setAttribute(String name, String value, int most) {
         if (!attributes.containsKey(name) && attributes.size() >= most) {

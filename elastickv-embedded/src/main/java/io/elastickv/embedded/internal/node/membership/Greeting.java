@@ -7,19 +7,24 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the hello of nodes that look for their cluster. Whoever has ever been a member of one says so from the first
- * answer on, long before its replicas are there: otherwise members that have lost their directories would take it for a
- * new one too, and form an empty cluster in the place of the one that it remembers. Thread-safe.
+ * Responds to the hello requests of nodes that are looking for their cluster.
+ *
+ * <p>A node that has ever been a member reports its cluster from the very first response, long before its replicas are
+ * recovered. Otherwise, members that have lost their directories would mistake the node for a new node and form an
+ * empty cluster in place of the existing one. Thread-safe.
  */
 final class Greeting {
 
-    /** The members as the node knows them. */
+    /** This node's view of the cluster's members. */
     interface Members {
-        /** The layout as known now; null until the node takes part. */
+        /** Returns the current layout, or null until this node participates in a cluster. */
         @Nullable
         ClusterLayout layout();
 
-        /** Takes a node that comes with an empty directory for the member that it was, if it may; then goes on. */
+        /**
+         * Accepts a node with an empty directory as the member that it previously was, if that is allowed. Runs
+         * {@code then} afterwards in either case.
+         */
         void greet(Hello hello, Runnable then);
     }
 
@@ -30,8 +35,10 @@ final class Greeting {
     private volatile boolean joins;
 
     /**
-     * @param self what the node says if it knows this layout
-     * @param remembered what its directory says of its cluster; null if it was never part of one
+     * Creates an instance.
+     *
+     * @param self returns this node's hello for a given layout
+     * @param remembered the layout stored in the data directory, or null if the directory was never in a cluster
      */
     Greeting(Function<@Nullable ClusterLayout, Hello> self, @Nullable ClusterLayout remembered, Members members) {
         this.self = self;
@@ -39,7 +46,7 @@ final class Greeting {
         this.members = members;
     }
 
-    /** What the node says of itself now. */
+    /** Returns the hello that currently describes this node. */
     Hello hello() {
         ClusterLayout known = members.layout();
         Hello hello = self.apply(known == null ? remembered : known);
@@ -48,17 +55,20 @@ final class Greeting {
         return hello.layout() == null && !offers ? hello.asGuest() : hello;
     }
 
-    /** The node looks for a cluster to join, and may find it in seeds that wait for it. */
+    /**
+     * Records that this node is joining a cluster. The node then sends its real hello, because the contacted nodes may
+     * be seeds that are waiting for this node.
+     */
     void joins() {
         joins = true;
     }
 
-    /** The node is forming a cluster: to those that ask it, it listens as well. */
-    void forms(Formation way) {
-        formation = way;
+    /** Records that this node is forming a cluster, so that incoming hellos are passed to the formation. */
+    void forms(Formation attempt) {
+        formation = attempt;
     }
 
-    /** Answers another node's question, perhaps later. */
+    /** Responds to another node's hello request, possibly asynchronously. */
     void answer(Hello question, Consumer<Hello> answer) {
         Formation forming = formation;
         if (forming != null) {

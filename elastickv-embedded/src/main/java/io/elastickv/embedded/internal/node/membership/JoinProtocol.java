@@ -12,32 +12,33 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The bytes with which a node asks any member to be let into its cluster (texts: u16 length, modified UTF-8).
+ * Defines the wire format of the join request, which a node may send to any member of a cluster. A text in the request
+ * is encoded as a u16 length followed by modified UTF-8.
  *
  * <pre>
- * join     version u8 = 1 | name | nodeId | address | zone | what it understands u16, 1 if that is missing
- *          | discovers u8, 0 if that is missing
- *   answer state u8 | text: the layout in which it is a member, or why it is none
+ * join        version u8 = 1 | name | nodeId | address | zone | highest supported cluster version u16, 1 if absent
+ *               | uses discovery u8, 0 if absent
+ *   response  state u8 | UTF-8 in the remaining bytes: the layout that includes the node, or why it was not admitted
  * </pre>
  */
 public final class JoinProtocol {
 
-    /** RPC method: let me in. */
+    /** The RPC method of a join request. */
     public static final int METHOD_JOIN = 24;
 
     private static final int VERSION = 1;
 
-    /** The states of an answer, by their codes. */
+    /** The states of a response. The index in this list is the code on the wire. */
     private static final List<State> STATES = List.of(State.DONE, State.REFUSED, State.LATER);
 
     /**
-     * A request to be let in.
+     * A request to join a cluster.
      *
-     * @param discovers whether the node has a discovery, so that its address says nothing of who it is
+     * @param discovers whether the node uses a discovery, in which case its address does not identify it
      */
     public record Join(String name, String nodeId, PeerAddress address, String zone, int version, boolean discovers) {
 
-        /** That of a node that runs this library. */
+        /** Creates the request of a node that runs the current version and uses no discovery. */
         public Join(String name, String nodeId, PeerAddress address, String zone) {
             this(name, nodeId, address, zone, ClusterVersion.CURRENT, false);
         }
@@ -54,7 +55,11 @@ public final class JoinProtocol {
             });
         }
 
-        /** @throws IllegalArgumentException if the bytes are malformed or of another version */
+        /**
+         * Decodes a request.
+         *
+         * @throws IllegalArgumentException if the bytes are malformed or have an unsupported version
+         */
         public static Join decode(ByteBuffer buffer) {
             return ByteReader.decodeNext("a join", buffer, in -> {
                 in.expectVersion(VERSION);

@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the given addresses in turn until a member admits this node or the cluster refuses it. Asking again is harmless,
- * as it is answered with the layout once the node is a member.
+ * Sends join requests to the given addresses in turn, until a member admits this node or the cluster refuses it.
+ * Repeating a request is harmless, because a node that is already a member simply receives the layout.
  *
- * <p>Thread-safe; the outcome is told once.
+ * <p>Thread-safe. The outcome is reported once.
  */
 final class Joining {
 
@@ -35,15 +35,15 @@ final class Joining {
     private int next;
     private boolean asking;
     private boolean done;
-    private String problem = "nobody has answered yet";
+    private String problem = "no member has answered yet";
     private long reportAtNanos = System.nanoTime() + REPORT_EVERY_NANOS;
 
     /**
-     * For the node that says {@code self}.
+     * Creates a join attempt that sends the request {@code self}.
      *
-     * @param left whether the node has left the given cluster, which it then does not enter again
-     * @param joined told the layout with this node in it, on a transport thread
-     * @param refused told why it is not let in, likewise
+     * @param left tests whether this node has left the given cluster, which it then does not enter again
+     * @param joined receives the layout that includes this node, on a transport thread
+     * @param refused receives the reason why the node was not admitted, on a transport thread
      */
     Joining(
             Join self,
@@ -61,9 +61,9 @@ final class Joining {
     }
 
     /**
-     * Asks the next one, if none is being asked; to be called a few times a second.
+     * Sends a request to the next address, unless a request is in flight. Call this method a few times per second.
      *
-     * @return whether it is to be called again
+     * @return true if the join is still in progress
      */
     boolean poll() {
         List<PeerAddress> members = addresses.get();
@@ -113,7 +113,7 @@ final class Joining {
                     refused.accept(answer.text());
                 }
             }
-            case LATER, NO_LEADER -> again(address + " says: " + answer.text());
+            case LATER, NO_LEADER -> again(address + " answered: " + answer.text());
         }
     }
 
@@ -129,12 +129,12 @@ final class Joining {
         return first;
     }
 
-    /** What it waits for. */
+    /** Describes why the node has not joined yet. */
     synchronized String problem() {
         return problem;
     }
 
-    /** Tells nothing from now on. */
+    /** Stops joining without reporting an outcome. */
     synchronized void stop() {
         done = true;
     }

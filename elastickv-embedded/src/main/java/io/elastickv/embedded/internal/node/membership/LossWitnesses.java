@@ -34,9 +34,9 @@ final class LossWitnesses {
     private final Function<String, @Nullable NodeStatus> statuses;
 
     /**
-     * Creates a check of one round of answers.
+     * Creates a check for one set of responses.
      *
-     * @param survivors the answers of all members that are not named as lost
+     * @param survivors the responses of all members that are not named as lost
      * @param statuses returns the latest status of a survivor, or null if there is none
      */
     LossWitnesses(Map<String, Report> survivors, Function<String, @Nullable NodeStatus> statuses) {

@@ -35,11 +35,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Coordinates the recovery from a lost majority: finds the most complete surviving replica and restarts the group from
- * it. Only ever asked for by an operator. Thread-safe; its methods block.
+ * Coordinates the recovery from a lost majority. For each affected group, this class finds the most complete surviving
+ * replica and restarts the group from that replica. Only an operator starts a recovery. Thread-safe; the methods block.
  *
- * <p>Whether a majority is lost can only be told when every member that may have a replica was heard, or is said to be
- * lost: the group may have moved to others since, without those that are left here.
+ * <p>A majority counts as lost only after every member has either responded or been named as lost. Otherwise the group
+ * might have moved to other nodes without the knowledge of the surviving replicas.
  */
 public final class LostMajorities {
 
@@ -49,7 +49,7 @@ public final class LostMajorities {
     /** How much later than this node a survivor may notice that a member has died. */
     private static final long DETECTION_LAG_NANOS = 3_000_000_000L;
 
-    /** A group without a majority: its newest members, and the most complete replica that is left. */
+    /** A group without a majority, with its newest configuration and its most complete surviving replica. */
     private record Group(
             int id,
             Configuration members,
@@ -57,7 +57,7 @@ public final class LostMajorities {
             @Nullable String survivor,
             @Nullable Replica left) {
 
-        LostMajority told() {
+        LostMajority describe() {
             return new LostMajority(
                     GroupName.of(id),
                     List.copyOf(lost),
@@ -71,34 +71,38 @@ public final class LostMajorities {
     private final Membership membership;
     private final Peers peers;
     private final ControlProtocol control;
-    private final Runnable tellOthers;
+    private final Runnable notifyPeers;
 
-    /** @param tellOthers has the other nodes told soon what is new here */
+    /**
+     * Creates an instance.
+     *
+     * @param notifyPeers schedules sending this node's status to the other nodes
+     */
     public LostMajorities(
-            String self, Membership membership, Peers peers, ControlProtocol control, Runnable tellOthers) {
+            String self, Membership membership, Peers peers, ControlProtocol control, Runnable notifyPeers) {
         this.self = self;
         this.membership = membership;
         this.peers = peers;
         this.control = control;
-        this.tellOthers = tellOthers;
+        this.notifyPeers = notifyPeers;
     }
 
-    /** See {@link io.elastickv.api.ClusterView#lostMajorities}. */
+    /** Implements {@link io.elastickv.api.ClusterView#lostMajorities}. */
     public List<LostMajority> find(Set<String> lostNodes, long deadlineNanos) {
-        return confirmed(lostNodes, deadlineNanos).stream().map(Group::told).toList();
+        return confirmed(lostNodes, deadlineNanos).stream().map(Group::describe).toList();
     }
 
-    /** See {@link io.elastickv.api.ClusterAdmin#goOnWithout}. */
+    /** Implements {@link io.elastickv.api.ClusterAdmin#goOnWithout}. */
     public List<LostMajority> goOnWithout(Set<String> lostNodes, long deadlineNanos) {
         List<Group> groups = confirmed(lostNodes, deadlineNanos);
-        List<LostMajority> told = groups.stream().map(Group::told).toList();
+        List<LostMajority> losses = groups.stream().map(Group::describe).toList();
         if (groups.isEmpty()) {
-            return told;
+            return losses;
         }
-        told.forEach(loss -> LOG.warn("node {}: an operator accepts a loss. {}", self, loss.loss()));
-        // First, so that none of them comes back in the middle of it.
+        losses.forEach(loss -> LOG.warn("node {}: an operator has accepted a loss of data. {}", self, loss.loss()));
+        // Abandon the lost directories first, so that no lost node can return during the recovery.
         membership.identities().giveUp(lostNodes);
-        tellOthers.run();
+        notifyPeers.run();
         while (true) {
             String problem = "";
             for (Group group : groups) {
@@ -107,10 +111,11 @@ public final class LostMajorities {
                 }
             }
             if (problem.isEmpty()) {
-                return told;
+                return losses;
             }
             if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
-                throw new UnavailableException(problem + "; it goes on, call again to wait for it");
+                throw new UnavailableException(
+                        problem + ". The recovery continues in the background; repeat the request to wait for it");
             }
             groups = lost(lostNodes, ask(lostNodes, deadlineNanos));
         }
@@ -127,7 +132,8 @@ public final class LostMajorities {
             Set<Integer> ids = new TreeSet<>();
             for (Group group : groups) {
                 ids.add(group.id);
-                // A member that joined without this node's knowledge counts as lost, although nobody has named it.
+                // A member that joined without this node's knowledge counts as lost, although the operator has not
+                // named it.
                 group.lost.stream()
                         .filter(node -> membership.identities().nodeIdOf(node) == null)
                         .forEach(suspects::add);
@@ -152,9 +158,8 @@ public final class LostMajorities {
                 throw invalid("lost node " + node + ": there is no such member");
             }
             if (node.equals(self) || directory.equals(peers.liveDirectory(node))) {
-                throw invalid(
-                        "lost node " + node + ": it is connected, so it is not lost. One that came back with an empty"
-                                + " directory need not be named");
+                throw invalid("lost node " + node + ": it is connected, so it is not lost. Do not name a node that has"
+                        + " returned with an empty data directory");
             }
         }
     }
@@ -197,9 +202,10 @@ public final class LostMajorities {
             }
             if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
                 throw new UnavailableException("nodes " + unheard
-                        + " do not answer, and may have what seems to be lost: start them, or name them as lost if"
-                        + " their data will never come back. Nodes of the first released version cannot answer: update"
-                        + " them");
+                        + " do not answer, and may hold the data that seems to be lost."
+                        + " Start them, or name them as lost if"
+                        + " their data will never come back. Nodes of the first release cannot answer this request, so"
+                        + " upgrade them first");
             }
         }
     }
@@ -243,9 +249,9 @@ public final class LostMajorities {
     }
 
     /**
-     * Whether a group can elect a leader, once its operators accept what was forgotten. That does not help if some are
-     * lost and others have forgotten: those that are lost may have had what is forgotten, so the others wait for them
-     * for ever.
+     * Returns whether a group can elect a leader, assuming that the operator accepts the loss of unsynced entries.
+     * Accepting that loss does not always help if some voters are lost and others have lost entries. The lost voters
+     * may have had the missing entries, so the remaining voters would wait for them forever.
      */
     public static boolean canElect(int voters, int lost, int forgetful) {
         int quorum = voters / 2 + 1;
@@ -253,7 +259,7 @@ public final class LostMajorities {
         return voters == 0 || (there >= quorum && (there - forgetful >= quorum || forgetful > voters - quorum));
     }
 
-    /** Whether the data directory that a member is in still stands for its node. */
+    /** Returns whether the member's data directory is still the current directory of its node. */
     private boolean isThere(String member) {
         String nodeId = membership.identities().nodeIdOf(MemberId.node(member));
         return nodeId != null && ShardMembers.isIn(member, nodeId);

@@ -44,12 +44,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tracks the members of the cluster and of each group, and makes or removes local replicas to match. Thread-safe. */
+/**
+ * Tracks the members of the cluster and of each group, and creates or removes local replicas accordingly. Thread-safe.
+ */
 public final class Membership implements Greeting.Members {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    /** Longer than it takes to hear of a member that is up, also after a start. */
+    /** Longer than it takes to receive a message from a running member, even just after this node has started. */
     private static final long GONE_MILLIS = 5_000;
 
     /** Longer than a node that has just started takes to connect to the members that are up. */
@@ -68,13 +70,15 @@ public final class Membership implements Greeting.Members {
     private final Router router;
     private final NodeThreads threads;
     private final BooleanSupplier open;
-    private final Runnable tellOthers;
+    private final Runnable notifyPeers;
     private volatile @Nullable Long openSinceNanos;
 
     /**
-     * @param open whether the node takes part
-     * @param tellOthers tells the other nodes what is new
-     * @param refused told why the node may take part no more
+     * Creates an instance and registers its RPC handlers.
+     *
+     * @param open returns whether the node participates in the cluster
+     * @param notifyPeers sends this node's status to the other nodes
+     * @param refused receives the reason if the node may no longer participate
      */
     public Membership(
             NodeContext context,
@@ -82,7 +86,7 @@ public final class Membership implements Greeting.Members {
             @Nullable MemoryReservations reservations,
             ShardMembers members,
             BooleanSupplier open,
-            Runnable tellOthers,
+            Runnable notifyPeers,
             Consumer<String> refused) {
         NodeConfig config = context.config();
         Map<Integer, ShardHost> shards = context.hosts();
@@ -96,7 +100,7 @@ public final class Membership implements Greeting.Members {
         this.router = context.router();
         this.threads = context.threads();
         this.open = open;
-        this.tellOthers = tellOthers;
+        this.notifyPeers = notifyPeers;
         this.identities = new Identities(
                 self,
                 directory == null ? null : directory.nodeId(),
@@ -168,13 +172,17 @@ public final class Membership implements Greeting.Members {
         return identities.layout();
     }
 
-    /** The cluster's identity as text; empty until it has formed. */
+    /** Returns the cluster's ID, or an empty string if the cluster has not formed yet. */
     public String clusterId() {
         ClusterLayout formed = layout();
         return formed == null ? "" : formed.clusterIdText();
     }
 
-    /** Whether this node may take part in a cluster of this layout, with the directory that it has. */
+    /**
+     * Checks that the layout lists this node with its current data directory.
+     *
+     * @throws IllegalStateException if the layout lists another directory
+     */
     public void checkIdentity(ClusterLayout formed) {
         if (directory != null && !directory.nodeId().equals(formed.nodeIdOf(self))) {
             throw new IllegalStateException("refused: " + Identities.replaced(formed, self, directory.nodeId()));
@@ -187,25 +195,26 @@ public final class Membership implements Greeting.Members {
             then.run();
             return;
         }
-        // What is answered must be durable.
+        // Use the control thread, because the layout must be saved to disk before it is sent in the response.
         threads.control(() -> {
             String live = peers.liveDirectory(hello.name());
             boolean heardOfFormer = live != null && live.equals(identities.nodeIdOf(hello.name()));
             if (open.getAsBoolean() && identities.recognise(hello, heardOfFormer)) {
-                tellOthers.run();
+                notifyPeers.run();
             }
             then.run();
         });
     }
 
-    /** Whether a member has been away for so long that a node elsewhere may take its place. */
+    /** Returns whether a member has been silent for so long that a node at another address may take its place. */
     public boolean isGone(String member) {
         return peers.silentMillis(member) >= GONE_MILLIS;
     }
 
     /**
-     * Returns whether this node has lost both the founders of its cluster and the majority of every shard. All calls
-     * through the node fail then, and the founders may have given the cluster up without being able to say so.
+     * Returns whether this node can reach neither the founders of its cluster nor a majority of any shard. All requests
+     * through the node fail in that state, and the founders may have abandoned the cluster without being able to notify
+     * this node.
      */
     public boolean isStranded() {
         ClusterLayout layout = layout();
@@ -218,38 +227,38 @@ public final class Membership implements Greeting.Members {
                         .allMatch(voters -> 2 * voters.stream().filter(away).count() >= voters.size());
     }
 
-    /** Another node knows these directories that followed lost ones; not necessarily news. */
+    /** Merges the directory replacements that another node has reported. They may already be known. */
     void successions(List<Succession> successions) {
         threads.control(() -> {
             if (identities.heard(successions)) {
-                tellOthers.run();
+                notifyPeers.run();
             }
         });
     }
 
     /**
-     * Takes who is a member as of some revision of the catalog; on the control thread.
+     * Applies the member list of a catalog revision. Call it on the control thread.
      *
-     * @return the layout as known then; null before the formation
+     * @return the resulting layout, or null if the cluster has not formed yet
      */
     public @Nullable ClusterLayout roster(ClusterLayout.Roster roster) {
         return identities.roster(roster);
     }
 
-    /** The members of a shard's group have changed. */
+    /** Updates the local replica of a shard after the shard's configuration has changed. */
     void membersChanged(int shard) {
         if (replicas != null) {
             replicas.refresh(shard);
         }
     }
 
-    /** The node has a replica of the shard and knows nobody who leads it; not necessarily news. */
+    /** Handles a report that {@code node} has a replica of the shard but knows no leader. Reports are repeated. */
     void leaderless(String node, int shard) {
         gone.leaderless(node, shard);
         changes.leaderless(node, shard);
     }
 
-    /** The group of {@code shard} here has these members for sure. */
+    /** Records a configuration that the local replica of {@code shard} knows to be committed. */
     public void committed(int shard, Configuration configuration) {
         if (members.learn(shard, configuration)) {
             LOG.debug(
@@ -259,25 +268,28 @@ public final class Membership implements Greeting.Members {
                     configuration.voters(),
                     configuration.learners(),
                     configuration.version());
-            threads.control(tellOthers);
+            threads.control(notifyPeers);
         }
         membersChanged(shard);
     }
 
     private Answer removeShard(int shard) {
         if (replicas == null || !open.getAsBoolean()) {
-            return replicas == null ? Answer.done("it keeps no data") : Answer.later("it is not open");
+            return replicas == null
+                    ? Answer.done("the node stores no data")
+                    : Answer.later("the node is starting or closing");
         }
         String hindrance = replicas.removeShard(shard);
-        return hindrance == null ? Answer.done("it has no replica of shard " + shard) : Answer.later(hindrance);
+        return hindrance == null ? Answer.done("the node has no replica of shard " + shard) : Answer.later(hindrance);
     }
 
     private Made make(ReplicaProtocol.Make request) {
         if (replicas == null || directory == null || !open.getAsBoolean()) {
-            return new Made(false, "it is not open");
+            return new Made(false, "the node is starting, is closing or stores no data");
         }
         if (!directory.nodeId().equals(request.nodeId())) {
-            return new Made(false, "its data directory is " + directory.nodeId());
+            return new Made(
+                    false, "the node has data directory " + directory.nodeId() + " instead of " + request.nodeId());
         }
         try {
             if (members.learn(request.shard(), request.committed())) {
@@ -289,26 +301,34 @@ public final class Membership implements Greeting.Members {
                     replicas.create(request.shard(), request.key(), request.birth())
                             .text());
         } catch (IllegalArgumentException e) {
-            // Whoever asks tells it.
-            LOG.debug("node {}: no replica of {} is made: {}", self, GroupName.of(request.shard()), e.getMessage());
+            // Debug level is enough, because the requesting leader logs the reason.
+            LOG.debug(
+                    "node {} refused to create a replica of {}: {}",
+                    self,
+                    GroupName.of(request.shard()),
+                    e.getMessage());
             return new Made(false, String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
-            LOG.warn("node {}: no replica of {} is made", self, GroupName.of(request.shard()), e);
+            LOG.warn(
+                    "node {} could not create a replica of {}; the group's leader will retry",
+                    self,
+                    GroupName.of(request.shard()),
+                    e);
             return new Made(false, String.valueOf(e.getMessage()));
         }
     }
 
     /**
-     * Brings whatever is not as it should be with the replicas here and the shards led here one step forward; on the
-     * control thread, a few times a second.
+     * Takes the next repair step for the local replicas and for the shards that this node leads. Call it on the control
+     * thread a few times per second.
      *
-     * @param catalog this node's copy
+     * @param catalog this node's copy of the catalog
      */
     public void repair(CatalogState catalog) {
         String directoryNow = identities.nodeIdOf(self);
         if (!open.getAsBoolean()
                 || (directory != null && directoryNow != null && !directoryNow.equals(directory.nodeId()))) {
-            return; // what is in a directory that was given up may still be wanted
+            return; // Leave an abandoned directory untouched, because its data may still be needed.
         }
         if (openSinceNanos == null) {
             openSinceNanos = System.nanoTime();
@@ -331,8 +351,9 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * What was merged away must not be taken for something that a node still has, as then no node could leave. A group
-     * that lives is heard of by its leader, or by replicas that look for one.
+     * Forgets the configurations of shards that were merged away. Otherwise their former members would still appear to
+     * hold replicas and could never leave the cluster. A group that still exists is kept, because its leader or its
+     * leaderless replicas keep reporting it.
      */
     private void forgetGone(CatalogState catalog) {
         for (int group : catalog.orphans(members.all().keySet())) {
@@ -344,11 +365,11 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Why callers of this node may have to wait, or it still lacks what its directory had before it was lost; null if
-     * neither.
+     * Returns the reason why this node is not fully operational, or null if it is. Either a shard has no known leader,
+     * or the node is still rebuilding the replicas of a lost data directory.
      *
-     * @param shards as this node sees them
-     * @param revision of the catalog that it knows
+     * @param shards the shards as this node sees them
+     * @param revision this node's catalog revision
      */
     public @Nullable String hindrance(List<ShardInfo> shards, long revision) {
         List<Integer> leaderless = shards.stream()
@@ -356,12 +377,15 @@ public final class Membership implements Greeting.Members {
                 .map(ShardInfo::id)
                 .toList();
         return leaderless.isEmpty()
-                ? unmade(revision)
+                ? rebuildProblem(revision)
                 : "no leader is known for shards " + leaderless + troubles(leaderless);
     }
 
-    /** What this node still lacks of what it had in a directory that was lost; null if nothing. */
-    private @Nullable String unmade(long revision) {
+    /**
+     * Describes the replicas that this node still has to rebuild after losing its data directory. Returns null if there
+     * are none.
+     */
+    private @Nullable String rebuildProblem(long revision) {
         ClusterLayout layout = layout();
         if (directory == null
                 || layout == null
@@ -369,23 +393,23 @@ public final class Membership implements Greeting.Members {
             return null;
         }
         if (peers.isOutdated(revision)) {
-            return "its directory was empty, and it does not know yet which shards there are";
+            return "the node started with an empty data directory and has not received the current list of shards yet";
         }
-        List<String> unmade = new ArrayList<>();
+        List<String> missing = new ArrayList<>();
         members.all().forEach((group, configuration) -> {
-            boolean isMade = configuration.members().stream()
+            boolean isRebuilt = configuration.members().stream()
                     .filter(member -> MemberId.node(member).equals(self))
                     .allMatch(member -> configuration.isVoter(member) && ShardMembers.isIn(member, directory.nodeId()));
-            if (!isMade) {
-                unmade.add(GroupName.of(group));
+            if (!isRebuilt) {
+                missing.add(GroupName.of(group));
             }
         });
-        return unmade.isEmpty()
+        return missing.isEmpty()
                 ? null
-                : "its directory was empty, and its replicas are still being made anew: " + unmade;
+                : "the node started with an empty data directory and is still rebuilding these replicas: " + missing;
     }
 
-    /** Why these shards have no leader, for those of which that is known; a text to append to a message. */
+    /** Returns the known reasons why the given shards have no leader, as a suffix for a message. */
     private String troubles(List<Integer> shardIds) {
         RouteTable table = router.table();
         Set<String> reasons = new TreeSet<>();

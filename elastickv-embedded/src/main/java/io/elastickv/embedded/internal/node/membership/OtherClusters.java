@@ -30,15 +30,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices that this node has founded a cluster although it belongs to another one: it had lost its directory, and was
- * up before anybody who remembers it. It leaves the new cluster then, if that is empty or was founded only just now,
- * and if its discovery names the other one or that is there again: a new cluster must not end because a forgotten node
- * of an old one turns up, which serves nobody.
+ * Detects that this node has founded a new cluster although it belongs to an existing one. This happens when the node
+ * loses its data directory and restarts before any member that remembers it.
+ *
+ * <p>The node leaves the new cluster if both of these conditions hold:
+ *
+ * <ul>
+ *   <li>The new cluster is empty or was founded less than a minute ago.
+ *   <li>The node's discovery lists a node of the old cluster, or the old cluster is serving requests again.
+ * </ul>
+ *
+ * <p>The second condition keeps a forgotten node of a defunct cluster from ending the new cluster.
  */
 public final class OtherClusters {
 
     private static final Logger LOG = LoggerFactory.getLogger(OtherClusters.class);
-    private static final long JUST_NOW_NANOS = 60_000_000_000L;
+    private static final long NEW_CLUSTER_NANOS = 60_000_000_000L;
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
 
     private final NodeConfig config;
@@ -48,7 +55,9 @@ public final class OtherClusters {
     private volatile @Nullable Long enteredNanos;
 
     /**
-     * @param keys counts what is in this node's cluster; may block, and throw
+     * Creates an instance.
+     *
+     * @param keys counts the keys in this node's cluster; may block or throw
      * @param abandonment takes this node and the others out of their cluster
      */
     public OtherClusters(NodeConfig config, NodeDirectory directory, LongSupplier keys, Abandonment abandonment) {
@@ -58,15 +67,16 @@ public final class OtherClusters {
         this.abandonment = abandonment;
     }
 
-    /** The node's cluster is new, or the node is new in it. */
+    /** Records that this node has just founded or joined its cluster. */
     public void entered() {
         enteredNanos = System.nanoTime();
     }
 
     /**
-     * A node of another cluster looks for somebody at this node's address; blocks until it has said for whom.
+     * Handles a node of another cluster that has contacted this node's address. Blocks while it queries that node.
      *
-     * @param discovered whether this node's discovery names it, so that it is meant to be in the same cluster
+     * @param discovered whether this node's discovery lists the other node, which means that both nodes are meant to be
+     *     in the same cluster
      */
     public void heard(PeerAddress stranger, boolean discovered, Hello self) {
         ClusterLayout own = self.layout();
@@ -77,17 +87,19 @@ public final class OtherClusters {
         }
         abandonment.leave(
                 own,
-                "the cluster " + other.clusterIdText() + " that node " + hello.name() + " at " + hello.address()
-                        + " belongs to knows this node, which has lost its data directory and "
-                        + "founded an empty cluster when nobody was there to tell it. Start it again: it comes back to"
-                        + " that one, and what it has now is kept in "
+                "this node belongs to cluster " + other.clusterIdText() + ", according to node " + hello.name() + " at "
+                        + hello.address()
+                        + ". This node lost its data directory and founded an empty cluster"
+                        + " while no member was reachable. Restart this node to rejoin the original cluster."
+                        + " The node's current data is kept in "
                         + directory.leftBehind(own)
-                        + ". If that cluster is not wanted any more, stop its nodes first");
+                        + ". If the original cluster is no longer needed, stop its nodes first");
     }
 
     /**
-     * Whether {@code other} has a member with the name and address of this node that is in another directory, while
-     * this directory has been in no cluster but the one that was founded with it.
+     * Returns whether {@code other} is missing this node. That is the case if {@code other} has a member with this
+     * node's name and address but with another data directory, and this node founded {@code own} with its current
+     * directory. If {@code anyAddress} is true, the address is not compared.
      */
     static boolean isMissed(Hello self, ClusterLayout own, ClusterLayout other, boolean anyAddress) {
         Member founder = own.initialMember(self.name());
@@ -102,21 +114,23 @@ public final class OtherClusters {
 
     private boolean isDispensable() {
         Long entered = enteredNanos;
-        if (entered != null && System.nanoTime() - entered < JUST_NOW_NANOS) {
+        if (entered != null && System.nanoTime() - entered < NEW_CLUSTER_NANOS) {
             return true;
         }
         try {
             return keys.getAsLong() == 0;
         } catch (RuntimeException e) {
-            LOG.debug("node {}: cannot count its keys now", config.name(), e);
+            LOG.debug("node {} cannot count the keys of its cluster at the moment", config.name(), e);
             return false;
         }
     }
 
     /**
-     * What {@code stranger} says if its cluster misses this node and serves; else null. What members say is dropped by
-     * other clusters, so the question comes from a guest that is in none. A stranger whose cluster this node has left
-     * is notified of that.
+     * Returns the hello of {@code stranger} if its cluster is missing this node and is either serving or listed by the
+     * discovery. Returns null otherwise.
+     *
+     * <p>Nodes drop messages from members of other clusters, so the request is sent through a temporary channel that
+     * belongs to no cluster. If this node has left the stranger's cluster, the stranger is notified of that.
      */
     private @Nullable Hello ask(PeerAddress stranger, boolean discovered, Hello self, ClusterLayout own) {
         ChannelConfig guest = ChannelConfig.builder(
@@ -129,7 +143,7 @@ public final class OtherClusters {
                 .storageless(true)
                 .linkFilter(config.network().linkFilter())
                 .build();
-        try (ClusterChannel channel = new ClusterChannel(guest, new Deaf())) {
+        try (ClusterChannel channel = new ClusterChannel(guest, new NoOpListener())) {
             channel.start();
             Hello hello = call(
                             channel,
@@ -150,7 +164,7 @@ public final class OtherClusters {
                     ? hello
                     : null;
         } catch (TransportException | ExecutionException | TimeoutException e) {
-            LOG.debug("node {}: {} does not say who it is", config.name(), stranger, e);
+            LOG.debug("node {}: the node at {} did not answer a hello request", config.name(), stranger, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -158,8 +172,8 @@ public final class OtherClusters {
     }
 
     /**
-     * Whether any member of {@code other} leads something, for which it needs a majority. Where a member was there may
-     * be one of the new cluster by now, in another directory.
+     * Returns whether any member of {@code other} leads a group, which proves that the group has a majority. Each
+     * responder's directory is checked, because a member of the new cluster may have taken over the address.
      */
     private static boolean isServing(ClusterChannel channel, Hello self, ClusterLayout other)
             throws InterruptedException {
@@ -225,21 +239,21 @@ public final class OtherClusters {
         return answer;
     }
 
-    private static final class Deaf implements ChannelListener {
+    private static final class NoOpListener implements ChannelListener {
 
         @Override
         public void groupMessage(String from, int groupId, ByteBuffer payload) {
-            // It has no groups.
+            // The temporary channel has no groups.
         }
 
         @Override
         public void viewChanged(Set<String> joined, Set<String> left, Set<String> members) {
-            // It is gone in a moment.
+            // The temporary channel is closed again immediately.
         }
 
         @Override
         public void peerReachable(String peer, boolean reachable) {
-            // Likewise.
+            // The temporary channel is closed again immediately.
         }
     }
 }

@@ -1,6 +1,4 @@
-/**
- * How a node forms or joins a cluster, and how it keeps up with the others by gossip. Start at {@code ClusterEntry}.
- */
+/** Forms and joins clusters, and exchanges node status by gossip. Start reading at {@code ClusterEntry}. */
 @NullMarked
 package io.elastickv.embedded.internal.node.membership;
 

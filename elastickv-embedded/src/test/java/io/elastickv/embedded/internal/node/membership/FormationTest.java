@@ -260,25 +260,25 @@ class FormationTest {
     void whoIsWrongIsNamed() {
         List<String> seeds = hello(1).seeds();
         assertThat(problem(started(2, 8, 3, seeds)))
-                .contains("seed h:7803 answers as h:7802: name it in the seeds by that address");
+                .contains("seed h:7803 reports its address as h:7802. Use that address in the seeds");
         assertThat(problem(started(3, 8, 3, List.of("h:7803"))))
                 .contains("n3 at h:7803 with seeds = [h:7803]", "need the same list. Correct n3 and start it again");
         assertThat(problem(started(3, 9, 3, seeds)))
-                .isEqualTo(
-                        "the cluster has not formed: the initial members were started differently, n1 at h:7801 and n2"
-                                + " at h:7802 with shards = 8, n3 at h:7803 with shards = 9: all initial"
-                                + " members need the"
-                                + " same number. Correct n3 and start it again");
+                .isEqualTo("the cluster has not formed: the initial members were started with"
+                        + " different settings: n1 at h:7801 and n2"
+                        + " at h:7802 with shards = 8, n3 at h:7803 with shards = 9, but all initial"
+                        + " members need the"
+                        + " same number. Correct n3 and start it again");
         assertThat(problem(started(3, 8, 1, seeds))).contains("replicationFactor = 3", "replicationFactor = 1");
         assertThat(problem(hello(3, "n2", "id3", null)))
-                .contains("the nodes at h:7802 and h:7803 are all named n2: give each a name of its own");
+                .contains("the nodes at h:7802 and h:7803 are all named n2. Give each node a unique name");
     }
 
     @Test
     void ofTwoThatDifferAnyMayBeWrong() {
         Forming node = new Forming(hello(1));
         node.answer(started(2, 9, 3, hello(1).seeds()));
-        assertThat(node.formation.problem()).contains("shards = 8", "shards = 9", "Correct whichever is wrong");
+        assertThat(node.formation.problem()).contains("shards = 8", "shards = 9", "Correct the misconfigured node");
         node.answer(started(3, 9, 3, hello(1).seeds()));
         assertThat(node.formation.problem()).contains("Correct n1 and start it again");
     }
@@ -391,7 +391,8 @@ class FormationTest {
         node.answer(hello(3));
         assertThat(node.outcomes()).isZero();
         assertThat(node.formation.problem())
-                .isEqualTo("no cluster was found: none of [h:7801, h:7802, h:7803] says that it belongs to one");
+                .isEqualTo(
+                        "no cluster was found: none of [h:7801, h:7802, h:7803] reports that it belongs to a cluster");
         node.formation.poll();
         node.answer(hello(2, "n2", "id2", layout("id1", "id2", "id3")));
         assertThat(node.formed).hasSize(1);

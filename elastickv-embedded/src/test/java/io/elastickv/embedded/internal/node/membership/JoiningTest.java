@@ -59,7 +59,7 @@ class JoiningTest {
         assertThat(joining.problem()).isEqualTo("h:1 does not answer");
         joining.poll();
         answer(State.LATER, "not yet");
-        assertThat(joining.problem()).isEqualTo("h:2 says: not yet");
+        assertThat(joining.problem()).isEqualTo("h:2 answered: not yet");
         joining.poll();
         assertThat(asked).containsExactly("h:1", "h:2", "h:1");
         answer(State.DONE, LAYOUT.toText());
