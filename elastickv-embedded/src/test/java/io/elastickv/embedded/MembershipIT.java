@@ -263,8 +263,8 @@ final class MembershipIT {
             assertThatThrownBy(() -> view.removeReplica(0, "n1", Duration.ofSeconds(1)))
                     .isInstanceOf(UnavailableException.class)
                     .hasMessageContaining(
-                            "there is still a replica on node n1 after PT1S: without node n1 only 1 of 2 replicas"
-                                    + " could vote now, which is no majority");
+                            "there is still a replica on node n1 after PT1S: without node n1, only 1 of 2 replicas"
+                                    + " could vote now, which is not a majority");
             view.removeReplica(0, "n2", PATIENCE);
             cluster.restart(2);
             cluster.restart(3);

@@ -93,8 +93,9 @@ class RollingRestartIT {
             assertThat(degraded.isReady()).as("it serves: %s", degraded).isTrue();
             assertThat(degraded.mayStop()).isFalse();
             assertThat(degraded.needed())
-                    .contains("shard 0: without node n1 1 complete replica would be left, and 2 are needed: 2 of 3"
-                            + " replicas are complete, that on n2 does not answer")
+                    .contains("shard 0: without node n1, 1 complete replica would be left,"
+                            + " but a majority requires 2; 2 of 3"
+                            + " replicas are complete; the replica on n2 does not answer")
                     .anyMatch(reason -> reason.startsWith("the catalog: "));
             assertThat(cluster.node(0).cluster().readiness("n2", PATIENCE).isReady())
                     .isFalse();

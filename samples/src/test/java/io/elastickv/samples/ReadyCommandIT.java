@@ -65,9 +65,9 @@ class ReadyCommandIT {
             assertThat(client(session, "ready n1")).as(said.toString(UTF_8)).isEqualTo(ExitCode.OK);
             assertThat(client(session, "ready n2 --wait 1s")).isEqualTo(ExitCode.NOT_APPLIED);
             assertThat(said.toString(UTF_8))
-                    .contains("shard 0: 2 of 3 replicas are complete, that on n2 does not answer");
+                    .contains("shard 0: 2 of 3 replicas are complete; the replica on n2 does not answer");
             assertThat(client(session, "ready n1 --to-stop --wait 1s")).isEqualTo(ExitCode.NOT_APPLIED);
-            assertThat(said.toString(UTF_8)).contains("shard 0: without node n1 1 complete replica would be left");
+            assertThat(said.toString(UTF_8)).contains("shard 0: without node n1, 1 complete replica would be left");
             assertThat(client(session, "ready n7")).isEqualTo(ExitCode.USAGE);
         }
     }

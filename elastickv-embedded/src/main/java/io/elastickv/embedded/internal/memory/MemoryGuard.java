@@ -12,27 +12,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether a node has room for more data. Values on the heap are counted, as the collector's figures include
- * garbage. Off the heap the process is measured, as that is what the system ends it for. {@link #poll} is for one
- * thread.
+ * Decides whether a node has room for more data.
+ *
+ * <p>With heap storage, the guard counts the stored bytes, because the garbage collector's figures include garbage.
+ * With off-heap storage, the guard measures the memory of the process, because the operating system kills the process
+ * based on that figure. Only one thread may call {@link #poll}.
  */
 public final class MemoryGuard {
     private static final Logger LOG = LoggerFactory.getLogger(MemoryGuard.class);
 
-    /** Of the process's limit. The rest is for what is under way, and for the moment until all nodes have heard. */
+    /**
+     * The fraction of the process's memory limit at which the node is full. The remainder is for requests in flight,
+     * and for writes that arrive before all nodes have been notified.
+     */
     private static final double HIGH = 0.85;
 
     private static final double CRITICAL = 0.95;
 
     /**
-     * With less data than this share of the limit the store is not what fills the process, and refusing would not help.
+     * If the stored data is less than this fraction of the limit, something other than the store fills the process, and
+     * rejecting writes would not help.
      */
     private static final double NEGLIGIBLE = 0.05;
 
-    /** Of the data that filled the node: below that there is room again. */
-    private static final double RELIEVED = 0.9;
+    /** A full node accepts writes again when its data falls below this fraction of the amount that filled it. */
+    private static final double RESUME_BELOW = 0.9;
 
-    /** Off heap, too, the keys of maps are indexed on the heap. */
+    /** The limit for data on the heap. Even with off-heap storage, the keys of maps are indexed on the heap. */
     private static final long HEAP_BYTES =
             MemoryLimits.heapDataBytes(Runtime.getRuntime().maxMemory());
 
@@ -41,7 +47,10 @@ public final class MemoryGuard {
     private final LongSupplier storedBytes;
     private final @Nullable LongSupplier processBytes;
 
-    /** The data at which the process came near its limit. Deleting frees room inside it, but it does not shrink. */
+    /**
+     * The amount of stored data at which the process came near its limit. Deleting data frees space inside the process
+     * but does not shrink the process, so the guard compares the stored data with this amount.
+     */
     private long ceilingBytes = Long.MAX_VALUE;
 
     private volatile boolean full;
@@ -49,7 +58,11 @@ public final class MemoryGuard {
     /** Stored bytes that do not count towards the limit, because they are dropped when memory gets scarce. */
     private long droppableBytes;
 
-    /** @param processBytes null if {@code limitBytes} is that of the data itself */
+    /**
+     * Creates a guard.
+     *
+     * @param processBytes measures the process's memory, or null if {@code limitBytes} applies to the stored data
+     */
     MemoryGuard(String node, long limitBytes, LongSupplier storedBytes, @Nullable LongSupplier processBytes) {
         this.node = node;
         this.limitBytes = limitBytes;
@@ -57,7 +70,11 @@ public final class MemoryGuard {
         this.processBytes = processBytes;
     }
 
-    /** @param chosenBytes what the process may use; null for what the system allows */
+    /**
+     * Returns a guard for the given storage engine.
+     *
+     * @param chosenBytes the memory that the process may use, or null to use the operating system's limit
+     */
     public static MemoryGuard of(String node, StorageEngine engine, @Nullable Long chosenBytes) {
         ProcessMemory process = new ProcessMemory(Path.of("/"));
         long limit = chosenBytes != null ? chosenBytes : process.limitBytes();
@@ -71,16 +88,16 @@ public final class MemoryGuard {
                 : new MemoryGuard(node, limit, StoredBytes.OFF_HEAP::total, process::usedBytes);
     }
 
-    /** What the node may use, for its log. */
+    /** Describes the node's memory limits for the log. */
     public String describe() {
         String heap = "a heap of " + (Runtime.getRuntime().maxMemory() >> 20) + " MiB";
         if (processBytes == null) {
-            return "values up to " + (limitBytes >> 20) + " MiB of " + heap;
+            return "values on the heap, using up to " + (limitBytes >> 20) + " MiB of " + heap;
         }
-        return "values off heap, beside " + heap
+        return "values off heap, in addition to " + heap
                 + (limitBytes == ProcessMemory.UNLIMITED
-                        ? ", without a known limit"
-                        : ", until the process has " + ((long) (HIGH * limitBytes) >> 20) + " of its "
+                        ? ", with no known memory limit"
+                        : ", until the process uses " + ((long) (HIGH * limitBytes) >> 20) + " of its "
                                 + (limitBytes >> 20) + " MiB");
     }
 
@@ -124,7 +141,7 @@ public final class MemoryGuard {
         return new MemoryRoom(true, heap, new Pool(Math.max(high - used, forSmallStore), high));
     }
 
-    /** To be called several times a second; returns whether {@link #isFull} has changed. */
+    /** Checks the memory usage, and returns whether {@link #isFull} has changed. Call it several times per second. */
     public boolean poll() {
         long stored = storedBytes.getAsLong();
         boolean now = processBytes == null
@@ -136,7 +153,8 @@ public final class MemoryGuard {
         full = now;
         if (now) {
             LOG.warn(
-                    "node {} is full with {} MiB of data, and its shards take only reads and deletes: it keeps {}",
+                    "node {} is full with {} MiB of data, so its shards accept only reads and deletes."
+                            + " Delete data, add nodes or give the node more memory. The node stores {}",
                     node,
                     stored >> 20,
                     describe());
@@ -161,6 +179,6 @@ public final class MemoryGuard {
 
     private boolean reaches(long stored, long most) {
         long kept = stored - droppableBytes;
-        return full ? kept >= RELIEVED * most : kept >= most;
+        return full ? kept >= RESUME_BELOW * most : kept >= most;
     }
 }

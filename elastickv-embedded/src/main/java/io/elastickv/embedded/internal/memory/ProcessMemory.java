@@ -7,21 +7,23 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/** What Linux lets this process use, and what it uses. Elsewhere nothing is known. */
+/** Reads the memory limit and the memory usage of this process on Linux. On other systems, both are unknown. */
 public final class ProcessMemory {
     static final long UNLIMITED = Long.MAX_VALUE;
 
     private final Path root;
     private volatile long lastUsedBytes;
 
-    /** @param root where {@code proc} and {@code sys} are */
+    /**
+     * Creates a reader.
+     *
+     * @param root the directory that contains {@code proc} and {@code sys}
+     */
     public ProcessMemory(Path root) {
         this.root = root;
     }
 
-    /**
-     * The least of the machine's memory and the limits of the control groups that the process is in, of version 1 or 2.
-     */
+    /** Returns the minimum of the machine's memory and the limits of the process's control groups (cgroup v1 or v2). */
     public long limitBytes() {
         long limit = kilobytes("proc/meminfo", "MemTotal:").orElse(UNLIMITED);
         for (String line : lines(root.resolve("proc/self/cgroup"))) {
@@ -35,7 +37,10 @@ public final class ProcessMemory {
         return limit;
     }
 
-    /** Up to the top, which is where a container sees its own group. */
+    /**
+     * Returns the smallest limit of a control group and its ancestors. The root of the hierarchy is included, because a
+     * container sees its own group there.
+     */
     private long least(String hierarchy, String group, String file) {
         Path top = root.resolve(hierarchy);
         return Stream.iterate(top.resolve("./" + group), at -> at != null && at.startsWith(top), Path::getParent)
@@ -46,9 +51,10 @@ public final class ProcessMemory {
                 .orElse(UNLIMITED);
     }
 
-    /** What is resident and no cache of files; 0 if that is not known. */
+    /** Returns the process's resident memory without cached files, or 0 if the figure is unknown. */
     public long usedBytes() {
-        // The file cannot be read while the process lacks descriptors, and a full node must not look empty then.
+        // Keep the last value if the file cannot be read, which happens when the process runs out of file descriptors.
+        // Otherwise a full node would appear empty.
         kilobytes("proc/self/status", "RssAnon:").ifPresent(bytes -> lastUsedBytes = bytes);
         return lastUsedBytes;
     }
@@ -64,7 +70,7 @@ public final class ProcessMemory {
         try {
             return Files.readAllLines(file);
         } catch (IOException e) {
-            return List.of(); // another system, or a group without a limit
+            return List.of(); // The system is not Linux, or the control group has no limit.
         }
     }
 }

@@ -1,4 +1,4 @@
-/** Notices that the data of a node is about to outgrow its heap or its container. */
+/** Detects that a node's data is about to exceed the heap or the container's memory limit. */
 @NullMarked
 package io.elastickv.embedded.internal.memory;
 

@@ -110,17 +110,18 @@ public final class StateReaders {
         long now = nanos.getAsLong();
         Waiting waits = waiting.get(node);
         if (waits != null) {
-            return "a checkpoint is being made for it" + elapsed(now - waits.sinceNanos, stateBytes);
+            return "the leader is writing a checkpoint for the replica" + elapsed(now - waits.sinceNanos, stateBytes);
         }
         for (Reader reader : readers.values()) {
             if (reader.node.equals(node)) {
                 Long since = reader.loadsSinceNanos;
                 if (since != null) {
-                    return "it loads the " + reader.totalBytes + " bytes that it has fetched"
+                    return "the replica is loading a snapshot of " + reader.totalBytes + " bytes"
                             + elapsed(now - since, reader.totalBytes);
                 }
                 double percent = 100.0 * reader.bytes.get() / Math.max(1, reader.totalBytes);
-                return String.format("it has fetched %.1f %% of %d bytes", percent, reader.totalBytes);
+                return String.format(
+                        "the replica has fetched %.1f %% of a snapshot of %d bytes", percent, reader.totalBytes);
             }
         }
         return "";
@@ -128,6 +129,6 @@ public final class StateReaders {
 
     private static String elapsed(long forNanos, long bytes) {
         long seconds = Math.min(forNanos, allowanceNanos(bytes)) / 1_000_000_000L;
-        return ", for " + seconds / STEP_SECONDS * STEP_SECONDS + " s";
+        return " (" + seconds / STEP_SECONDS * STEP_SECONDS + " s so far)";
     }
 }

@@ -13,52 +13,54 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what a shard's leader does next about its members: a pure function of what it sees, so that whichever replica
- * leads goes on where the one before stopped.
+ * Decides the next membership change that a shard's leader makes. The decision is a pure function of the leader's
+ * observations, so a new leader continues where the previous leader stopped.
  *
- * <p>To replace a member whose directory was lost, a replica is made on its node, added as a learner, and given a vote
- * when it has caught up; the lost member goes just before that. So the majority needed is at no time larger than
- * before, and a member that cannot answer counts in it no longer than it must. Learners are nothing but steps on that
- * way, or of {@code addReplica}: one that has caught up gets its vote, one whose directory was lost goes as soon as
- * there is another member on its node.
+ * <p>To replace a member whose data directory was lost, the leader creates a replica on that member's node and adds the
+ * replica as a learner. When the learner has caught up, the leader removes the lost member and then promotes the
+ * learner. The required majority therefore never grows, and the lost member counts towards it no longer than necessary.
+ *
+ * <p>A learner exists only as an intermediate step of such a replacement or of {@code addReplica}. A learner that has
+ * caught up is promoted to a voter. A learner whose directory was lost is removed as soon as its node has another
+ * member.
  */
 final class ChangePlanner {
 
-    /** What to do. */
+    /** The planner's decision. */
     sealed interface Step {}
 
-    /** Nothing for now. */
+    /** No action is needed or possible at the moment. */
     record Rest() implements Step {}
 
     /**
-     * Make a replica and add it as a learner.
+     * Creates a replica and adds it as a learner.
      *
-     * @param node where
-     * @param key the key it is to have
+     * @param node the node on which to create the replica
+     * @param key the key of the new replica
      */
     record Make(String node, ReplicaKey key) implements Step {}
 
-    /** Propose a change. */
+    /** Proposes a membership change. */
     record Change(MemberChange change) implements Step {}
 
     /**
-     * It is so already, or cannot be.
+     * Reports the state of a requested change for which the leader has no step to take.
      *
-     * @param done whether it is so
-     * @param impossible whether it can never be
-     * @param why for people
+     * @param done whether the change is complete
+     * @param impossible whether the change can never succeed
+     * @param why a human-readable explanation
      */
     record Answer(boolean done, boolean impossible, String why) implements Step {}
 
     /**
-     * What a leader sees.
+     * The leader's observations.
      *
-     * @param configuration the members in effect
-     * @param committed whether these are committed
-     * @param directories the data directory that stands for each member of the cluster
-     * @param reachable the nodes that are reachable with that directory, this one included
-     * @param progress of the other members, by id
-     * @param heard the members that were heard from a moment ago, this one included
+     * @param configuration the configuration in effect
+     * @param committed whether that configuration is committed
+     * @param directories the ID of the current data directory of each cluster member, by node name
+     * @param reachable the nodes that are reachable and use their current data directory, including this node
+     * @param progress the replication progress of the other members, by member ID
+     * @param heard the members that have responded recently, including the leader
      */
     record Sight(
             Configuration configuration,
@@ -83,13 +85,15 @@ final class ChangePlanner {
             return null;
         }
 
-        /** Whether it can be counted on for a majority: it is there, and has all that it ever acknowledged. */
+        /**
+         * Returns whether the member can help form a majority: it responds and has every entry that it acknowledged.
+         */
         boolean canVote(String member) {
             PeerProgress peer = progress.get(member);
             return heard.contains(member) && (peer == null || peer.remembers());
         }
 
-        /** Whether there is no other member on its node. */
+        /** Returns whether the member is the only member of the group on its node. */
         boolean isAlone(String member) {
             String node = MemberId.node(member);
             return configuration.members().stream()
@@ -110,7 +114,7 @@ final class ChangePlanner {
 
     private ChangePlanner() {}
 
-    /** Whether {@link #repair} may find something to do with these members. */
+    /** Returns whether {@link #repair} may find work to do for this configuration. */
     static boolean needsRepair(Configuration configuration, Map<String, String> directories) {
         if (!configuration.learners().isEmpty()) {
             return true;
@@ -124,7 +128,7 @@ final class ChangePlanner {
         return false;
     }
 
-    /** The next step towards full replication without members whose directory is lost. */
+    /** Returns the next step towards a fully replicated group in which no member has lost its directory. */
     static Step repair(Sight observations) {
         Configuration configuration = observations.configuration();
         if (!observations.committed()) {
@@ -138,7 +142,8 @@ final class ChangePlanner {
                     return new Change(lost != null ? new MemberChange.Remove(lost) : new MemberChange.Promote(learner));
                 }
             } else if (observations.isAlone(learner)) {
-                // It stays until there is another: it is all that tells of the replica wanted there.
+                // The lost learner stays until it has a replacement, because it is the only record that this node
+                // should have a replica.
                 if (observations.reachable().contains(node)) {
                     return observations.make(node);
                 }
@@ -162,10 +167,11 @@ final class ChangePlanner {
     }
 
     /**
-     * The replicas that are members since the shard was split off, and that their nodes seem not to have: those nodes
-     * had the parent's state of a later time instead of coming by the split. Each node knows whether that is so.
+     * Returns the replicas that have been members since the shard was split off, but that seem to be missing on their
+     * nodes. This happens when a node receives a later snapshot of the parent shard and therefore never applies the
+     * split. Only the node itself knows whether its replica is really missing.
      *
-     * @param first the members at the split
+     * @param first the shard's configuration at the time of the split
      */
     static List<Make> unmade(Sight observations, Configuration first) {
         List<Make> unmade = new ArrayList<>();
@@ -181,7 +187,7 @@ final class ChangePlanner {
         return unmade;
     }
 
-    /** The next step towards a replica on {@code node} that votes. */
+    /** Returns the next step towards adding a voting replica on {@code node}. */
     static Step add(Sight observations, String node) {
         Configuration configuration = observations.configuration();
         if (!observations.directories().containsKey(node)) {
@@ -190,7 +196,7 @@ final class ChangePlanner {
         if (observations.memberOn(node, configuration.voters(), false) != null) {
             return observations.committed()
                     ? new Answer(true, false, "there is a replica on node " + node)
-                    : new Answer(false, false, "its vote is being committed");
+                    : new Answer(false, false, "the promotion of the new replica to a voter is being committed");
         }
         String learner = observations.memberOn(node, configuration.learners(), false);
         if (learner != null) {
@@ -199,10 +205,10 @@ final class ChangePlanner {
                     false,
                     false,
                     "the replica on node " + node + " is catching up"
-                            + (peer == null ? "" : ", it has the log up to entry " + peer.matchIndex()));
+                            + (peer == null ? "" : " and has the log up to entry " + peer.matchIndex()));
         }
         if (!observations.committed()) {
-            return new Answer(false, false, "another change of the members is being committed");
+            return new Answer(false, false, "another membership change is being committed");
         }
         if (!observations.reachable().contains(node)) {
             return new Answer(false, false, "node " + node + " cannot be reached");
@@ -210,7 +216,7 @@ final class ChangePlanner {
         return observations.make(node);
     }
 
-    /** The next step towards no replica on {@code node}. */
+    /** Returns the next step towards removing the replica on {@code node}. */
     static Step remove(Sight observations, String node) {
         Configuration configuration = observations.configuration();
         String voter = observations.memberOn(node, configuration.voters(), true);
@@ -232,7 +238,7 @@ final class ChangePlanner {
             return new Answer(false, true, "the replica on node " + node + " is the last one");
         }
         if (!observations.committed()) {
-            return new Answer(false, false, "another change of the members is being committed");
+            return new Answer(false, false, "another membership change is being committed");
         }
         Configuration without = configuration.without(member);
         long able = without.voters().stream().filter(observations::canVote).count();
@@ -240,8 +246,8 @@ final class ChangePlanner {
             return new Answer(
                     false,
                     false,
-                    "without node " + node + " only " + able + " of "
-                            + without.voters().size() + " replicas could vote now, which is no majority");
+                    "without node " + node + ", only " + able + " of "
+                            + without.voters().size() + " replicas could vote now, which is not a majority");
         }
         return new Change(new MemberChange.Remove(member));
     }

@@ -33,20 +33,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Client and server of the control RPCs to a shard's leader, such as replication progress and leadership transfer.
+ * Sends and handles the control RPCs that are addressed to a shard's leader, such as requests for the replication
+ * progress and for a leadership transfer.
  *
  * <pre>
- * replication: shard i32           answer: leads u8 | count u16 | each: node text, leader u8, voter u8, match i64,
- *                                          commit i64, silent ns i64
- * transfer:    shard i32 | target  answer: leads u8
- * applied:     shard i32           answer: applied i64; -1 without a replica that has a state, or may lead
+ * replication: shard i32           response: is leader u8 | count u16 | each: node text, leader u8, voter u8,
+ *                                            match i64, commit i64, ns since last contact i64
+ * transfer:    shard i32 | target  response: is leader u8
+ * applied:     shard i32           response: applied index i64, or -1 if the node has no usable replica or
+ *                                            refuses to become leader
  * </pre>
  *
- * and those of {@link ReplicaProtocol} and {@link OwnershipProtocol}.
+ * <p>This class also sends and handles requests of {@link ReplicaProtocol} and {@link OwnershipProtocol}.
  */
 public final class ControlProtocol {
 
-    /** RPC method: the status of a node. */
+    /** The RPC method that returns the status of a node. */
     public static final int METHOD_STATUS = 2;
 
     private static final int METHOD_REPLICATION = 3;
@@ -112,18 +114,21 @@ public final class ControlProtocol {
         handlers.forEach(register);
     }
 
-    /** From now on no leadership is handed to this node. */
+    /** Makes this node refuse all further leadership transfers. */
     void refuseLeaderships() {
         refusing = true;
     }
 
     private void answer(int method, RpcHandler handler) {
         if (handlers.put(method, handler) != null) {
-            throw new IllegalStateException("method " + method + " is answered twice");
+            throw new IllegalStateException("method " + method + " already has a handler");
         }
     }
 
-    /** Asks {@code leader} for the progress of the replicas; null if it does not lead or does not answer. */
+    /**
+     * Requests the progress of a shard's replicas from {@code leader}. Returns null if that node is not the leader or
+     * does not respond.
+     */
     public @Nullable List<ReplicaInfo> replication(String leader, int shard, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
         byte[] answer = ask(leader, METHOD_REPLICATION, request, deadlineNanos);
@@ -146,7 +151,10 @@ public final class ControlProtocol {
                 Duration.ofNanos(Math.max(0, in.getLong())));
     }
 
-    /** Asks {@code leader} to hand the leadership to {@code target}; whether it leads and will try. */
+    /**
+     * Requests that {@code leader} transfer the leadership to {@code target}. Returns true if that node is the leader
+     * and will attempt the transfer.
+     */
     public boolean transfer(String leader, int shard, String target, long deadlineNanos) {
         byte[] name = target.getBytes(UTF_8);
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putRaw(name));
@@ -154,19 +162,23 @@ public final class ControlProtocol {
         return answer != null && answer.length == 1 && answer[0] == 1;
     }
 
-    /** Asks {@code leader} to bring a change of a shard's replicas forward; null if it does not answer. */
+    /**
+     * Requests that {@code leader} take the next step of adding or removing a replica. Returns null if the leader does
+     * not respond.
+     */
     public @Nullable Answer change(String leader, ReplicaProtocol.Change change, long deadlineNanos) {
         byte[] answer = ask(leader, ReplicaProtocol.METHOD_CHANGE, change.encode(), deadlineNanos);
         return changed(answer);
     }
 
     /**
-     * Asks {@code leader} to split a shard, with the members that it has then as those of the new one; null if it does
-     * not answer. Asking again is harmless.
+     * Requests that {@code leader} split a shard. The new shard starts with the members that the parent has at that
+     * time. The request is idempotent.
      *
-     * @param expectedEpoch of the shard's ownership before
-     * @param epoch of the shard's ownership after
-     * @param firstSlot the first slot of the new shard, which gets all from there on
+     * @param expectedEpoch the parent's ownership epoch before the split
+     * @param epoch the parent's ownership epoch after the split
+     * @param firstSlot the first slot of the new shard, which also receives all higher slots of the parent
+     * @return the response, or null if the leader does not respond
      */
     public @Nullable Answer split(
             String leader,
@@ -183,7 +195,10 @@ public final class ControlProtocol {
         return changed(answer);
     }
 
-    /** Asks {@code leader} what a shard owns, linearizably; null if it does not lead or does not answer. */
+    /**
+     * Reads a shard's slot ownership from {@code leader} linearizably. Returns null if that node is not the leader or
+     * does not respond.
+     */
     public OwnershipProtocol.@Nullable Owned ownership(String leader, int shard, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
         byte[] answer = ask(leader, OwnershipProtocol.METHOD_OWNERSHIP, request, deadlineNanos);
@@ -191,37 +206,45 @@ public final class ControlProtocol {
     }
 
     /**
-     * Asks {@code leader} how far a shard's first slots fit into a piece: the text is the last of them if it is done.
+     * Requests from {@code leader} how many of a shard's first slots fit into one merge chunk. The text of a successful
+     * response is the last slot that fits. Returns null if the leader does not respond.
      */
     public @Nullable Answer measure(String leader, int shard, int first, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putShort(first));
         return changed(ask(leader, OwnershipProtocol.METHOD_MEASURE, request, deadlineNanos));
     }
 
-    /** Asks {@code leader} to give slots of its shard away; null if it does not answer. Asking again is harmless. */
+    /**
+     * Requests that {@code leader} give away slots of its shard. The request is idempotent. Returns null if the leader
+     * does not respond.
+     */
     public @Nullable Answer give(String leader, OwnershipProtocol.Give request, long deadlineNanos) {
         return changed(ask(leader, OwnershipProtocol.METHOD_GIVE, request.encode(), deadlineNanos));
     }
 
     /**
-     * Asks {@code leader}, of the shard that gave slots away, to have them taken in; null if that takes longer. Asking
-     * again is harmless.
+     * Requests that {@code leader}, which leads the source shard, send the slots that it gave away to the target shard.
+     * The request is idempotent. Returns null if the transfer does not finish in time.
      */
     public @Nullable Answer absorb(String leader, OwnershipProtocol.Absorb request, long deadlineNanos) {
         return changed(ask(leader, OwnershipProtocol.METHOD_ABSORB, request.encode(), deadlineNanos));
     }
 
-    /** Asks {@code leader} to delete what its shard gave away in {@code epoch}; null if it does not answer. */
+    /**
+     * Requests that {@code leader} delete the data that its shard gave away in {@code epoch}. Returns null if the
+     * leader does not respond.
+     */
     public @Nullable Answer drop(String leader, int shard, long epoch, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putLong(epoch));
         return changed(ask(leader, OwnershipProtocol.METHOD_DROP, request, deadlineNanos));
     }
 
     /**
-     * Asks {@code leader} to see to it that no change of what a shard owns that expects {@code expectedEpoch} happens
-     * any more; null if it does not answer.
+     * Requests that {@code leader} fence a shard, so that no ownership change that expects {@code expectedEpoch} can
+     * take effect afterwards.
      *
-     * @param epoch of the shard's ownership afterwards, unless it has changed already
+     * @param epoch the shard's new ownership epoch, unless the epoch has already changed
+     * @return the response, or null if the leader does not respond
      */
     public @Nullable Answer fence(String leader, int shard, long expectedEpoch, long epoch, long deadlineNanos) {
         byte[] request = ByteWriter.encode(
@@ -229,7 +252,10 @@ public final class ControlProtocol {
         return changed(ask(leader, OwnershipProtocol.METHOD_FENCE, request, deadlineNanos));
     }
 
-    /** Asks {@code node} to delete its replica of a shard that is gone, for good; null if it does not answer. */
+    /**
+     * Requests that {@code node} permanently delete its replica of a shard that was merged away. Returns null if the
+     * node does not respond.
+     */
     public @Nullable Answer removeShard(String node, int shard, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
         return changed(ask(node, OwnershipProtocol.METHOD_REMOVE, request, deadlineNanos));
@@ -243,7 +269,10 @@ public final class ControlProtocol {
         return answer -> responder.reply(ReplicaProtocol.encode(answer));
     }
 
-    /** Null if the node does not answer within a second. */
+    /**
+     * Sends a request and waits for the response. Returns null if the node does not respond within one second or by the
+     * deadline.
+     */
     public byte @Nullable [] ask(String node, int method, byte[] request, long deadlineNanos) {
         CompletableFuture<byte[]> future = new CompletableFuture<>();
         long nanos = Math.max(1, Math.min(deadlineNanos - waiting.nanos(), 1_000_000_000L));
@@ -272,7 +301,7 @@ public final class ControlProtocol {
             Thread.currentThread().interrupt();
             return null;
         } catch (ExecutionException | TimeoutException e) {
-            return null; // the caller asks again until its deadline
+            return null; // The caller retries until its deadline.
         }
     }
 
@@ -314,15 +343,16 @@ public final class ControlProtocol {
     }
 
     /**
-     * How much a member has for sure, whatever it acknowledged once.
+     * Returns the index up to which a member certainly has the log. The index can be lower than the index that the
+     * member once acknowledged.
      *
-     * @param lost whether the data directory that it was in is lost
+     * @param lost whether the member's data directory was lost
      */
     static long kept(PeerProgress peer, boolean lost, long commitIndex) {
         if (lost) {
             return 0;
         }
-        // One that does not remember lacks something of what it had not synced.
+        // A member that has lost unsynced entries must not appear to be up to date.
         return peer.remembers() ? peer.matchIndex() : Math.min(peer.matchIndex(), commitIndex - 1);
     }
 
@@ -351,7 +381,8 @@ public final class ControlProtocol {
             responder.reply(NO);
             return;
         }
-        // Its log is known here, but not how much of that it has applied: before it has it can serve nobody.
+        // The leader knows the target's log, but not its applied index. The target cannot serve requests until it has
+        // applied the log.
         byte[] request = ByteWriter.encode(out -> out.putInt(shard.group().groupId()));
         calls.call(target, METHOD_APPLIED, request, APPLIED_TIMEOUT_NANOS, new RpcCallback() {
             @Override

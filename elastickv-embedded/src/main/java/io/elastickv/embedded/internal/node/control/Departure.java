@@ -8,13 +8,15 @@ import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 
 /**
- * A node that is being closed says so before it hands its leaderships over, or the placement would hand them back to it
- * while it can still be reached. Nodes that do not understand it are told anyway, by what they ask before they hand
- * anything over. Thread-safe.
+ * Announces that this node is closing, before the node transfers its leaderships. Otherwise the placement driver would
+ * transfer the leaderships back while the node is still reachable.
+ *
+ * <p>A leader that does not support the announcement still queries the target before every transfer, and a closing node
+ * refuses that query. Thread-safe.
  */
 public final class Departure {
 
-    /** RPC method: the node that calls is being closed; nothing is answered. */
+    /** The RPC method by which the caller announces that it is closing. The response is empty. */
     private static final int METHOD_LEAVING = 19;
 
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
@@ -24,7 +26,7 @@ public final class Departure {
     private final NodeRpc rpc;
     private final ControlProtocol control;
 
-    /** Registers what it hears. */
+    /** Registers the handler for the announcements of other nodes. */
     public Departure(Peers peers, LocalGroups groups, NodeRpc rpc, ControlProtocol control) {
         this.peers = peers;
         this.rpc = rpc;
@@ -36,19 +38,19 @@ public final class Departure {
         });
     }
 
-    /** From now on this node is given nothing; tells all that can be reached. */
+    /** Refuses all further leadership transfers to this node, and notifies all reachable peers. */
     public void begin() {
         control.refuseLeaderships();
         for (String peer : peers.others()) {
             rpc.call(peer, METHOD_LEAVING, NOTHING, TIMEOUT_NANOS, new RpcCallback() {
                 @Override
                 public void success(ByteBuffer answer) {
-                    // It knows.
+                    // The peer has been notified.
                 }
 
                 @Override
                 public void failure(RpcFailure failure) {
-                    // It does not understand, or sees for itself in a moment.
+                    // The peer does not support the method, or will soon notice that this node has closed.
                 }
             });
         }

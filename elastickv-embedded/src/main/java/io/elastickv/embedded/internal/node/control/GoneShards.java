@@ -9,9 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks nodes to delete their replicas of shards that were merged away. Whoever leads the catalog tells its members; one
- * that was away then, and that is a member no more, only says that it knows no leader, and has nobody else to learn it
- * from. Thread-safe; nothing blocks.
+ * Requests that nodes delete their replicas of shards that were merged away. The catalog's leader normally notifies the
+ * members of such a shard. A node that was down at that time, and whose replica is no longer a member, misses the
+ * notification. That node only reports that its replica has no leader, and this class reacts to the report. Thread-safe
+ * and non-blocking.
  */
 public final class GoneShards {
 
@@ -22,29 +23,37 @@ public final class GoneShards {
     private final IntPredicate goneForGood;
     private final ReplicaChanges.Calls calls;
 
-    /** @param goneForGood whether a shard owns nothing and never will, as this node was told; for any thread */
+    /**
+     * Creates an instance.
+     *
+     * @param goneForGood tests whether, as far as this node knows, a shard owns no slots and never will again; must be
+     *     thread-safe
+     */
     public GoneShards(String self, IntPredicate goneForGood, ReplicaChanges.Calls calls) {
         this.self = self;
         this.goneForGood = goneForGood;
         this.calls = calls;
     }
 
-    /** The node has a replica of a shard and knows nobody who leads it; said again and again while that is so. */
+    /**
+     * Handles a report that {@code node} has a replica of the shard but knows no leader. The node repeats the report
+     * for as long as this is the case.
+     */
     public void leaderless(String node, int shard) {
         if (!goneForGood.test(shard)) {
             return;
         }
-        LOG.debug("node {}: node {} has a replica of shard {}, which is gone for good", self, node, shard);
+        LOG.debug("node {}: node {} still has a replica of shard {}, which was merged away", self, node, shard);
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
         calls.call(node, OwnershipProtocol.METHOD_REMOVE, request, TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
-                // It does it now, or says again that it has it.
+                // The node either deletes the replica or reports it again.
             }
 
             @Override
             public void failure(RpcFailure cause) {
-                // It says again that it has it.
+                // The node will report the replica again.
             }
         });
     }

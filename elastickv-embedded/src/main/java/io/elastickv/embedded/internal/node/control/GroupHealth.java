@@ -10,9 +10,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Polls a group's leader until all replicas have caught up or the time is over. A replica is complete if it was heard
- * since the first question, and has all that the leader had at the first answer: while there are writes none is ever
- * quite up to date. Used by one thread.
+ * Tracks the health of one group while a readiness check polls the group's leader.
+ *
+ * <p>A replica is <i>complete</i> if it is a voter, has responded to the leader since the check began, and has every
+ * entry that the leader had at its first response. The target index is fixed because a replica is never fully up to
+ * date while writes continue. Not thread-safe.
  */
 final class GroupHealth {
 
@@ -25,11 +27,11 @@ final class GroupHealth {
     private Set<String> complete = Set.of();
 
     /**
-     * Nothing is known yet.
+     * Creates a tracker that has not received a response yet.
      *
-     * @param name of the group, in words
-     * @param wanted how many replicas it should have
-     * @param everywhere whether each node is to have one
+     * @param name the group's name, for messages
+     * @param wanted the number of replicas that the group should have
+     * @param everywhere whether every node should have a replica
      */
     GroupHealth(String name, int wanted, boolean everywhere) {
         this.name = name;
@@ -38,10 +40,10 @@ final class GroupHealth {
     }
 
     /**
-     * Takes what the leader says.
+     * Records a response of the leader.
      *
-     * @param answer null if there is none
-     * @param asking since when it has been asked
+     * @param answer the progress of the replicas, or null if the leader did not respond
+     * @param asking the time since the check began
      */
     void heard(@Nullable List<ReplicaInfo> answer, Duration asking) {
         if (answer == null || answer.isEmpty()) {
@@ -50,7 +52,7 @@ final class GroupHealth {
         replicas = answer;
         asked = asking;
         if (firstIndex < 0) {
-            // Not its commit index, which may be old if it has only just begun to lead.
+            // Use the leader's last index, because the commit index of a newly elected leader may be outdated.
             firstIndex = answer.stream()
                     .filter(ReplicaInfo::leader)
                     .mapToLong(ReplicaInfo::matchIndex)
@@ -63,7 +65,7 @@ final class GroupHealth {
             boolean whole = isHeard(replica) && replica.voter() && replica.matchIndex() >= firstIndex;
             (whole ? now : incomplete).add(replica.node());
         }
-        now.removeAll(incomplete); // the one that is made anew does not count before the lost one has gone
+        now.removeAll(incomplete); // A rebuilt replica counts only after the lost replica has been removed.
         complete = now;
     }
 
@@ -79,17 +81,17 @@ final class GroupHealth {
         return voters / 2 + 1;
     }
 
-    /** Whether a leader has answered. */
+    /** Returns whether a leader has responded. */
     boolean isKnown() {
         return !replicas.isEmpty();
     }
 
-    /** Whether there is nothing to wait for. */
+    /** Returns whether the group has enough replicas and all of them are complete. */
     boolean isWhole() {
         return !replicas.isEmpty() && complete.size() == replicas.size() && complete.size() >= wanted;
     }
 
-    /** Why the node does not have all that it is to have of the group; null if it does. */
+    /** Returns the reason why the node lacks a complete replica that it should have, or null if nothing is missing. */
     @Nullable
     String missing(String node) {
         if (replicas.isEmpty()) {
@@ -97,10 +99,15 @@ final class GroupHealth {
         }
         boolean has = replicas.stream().anyMatch(replica -> replica.node().equals(node));
         boolean isComplete = has ? complete.contains(node) : !everywhere;
-        return isComplete ? null : name + ": " + (has ? "" : "there is to be a replica on " + node + ", ") + state();
+        return isComplete
+                ? null
+                : name + ": " + (has ? "" : "node " + node + " should have a replica but has none yet; ") + state();
     }
 
-    /** Why the group could not go on without {@code node}; null if it could, or has no replica there. */
+    /**
+     * Returns the reason why the group could not continue without {@code node}. Returns null if the group could
+     * continue or has no replica on that node.
+     */
     @Nullable
     String needed(String node) {
         if (replicas.isEmpty()) {
@@ -113,9 +120,10 @@ final class GroupHealth {
         int quorum = majority(voters());
         return left >= quorum
                 ? null
-                : name + ": without node " + node + " " + left
-                        + (left == 1 ? " complete replica" : " complete replicas") + " would be left, and " + quorum
-                        + " are needed: " + state();
+                : name + ": without node " + node + ", " + left
+                        + (left == 1 ? " complete replica" : " complete replicas")
+                        + " would be left, but a majority requires " + quorum
+                        + "; " + state();
     }
 
     private String state() {
@@ -127,11 +135,11 @@ final class GroupHealth {
             if (!complete.contains(node)) {
                 String how = !isHeard(replica)
                         ? "does not answer"
-                        : replica.voter() && replica.matchIndex() > 0 ? "catches up" : "is being made";
-                incomplete.add("that on " + node + " " + how);
+                        : replica.voter() && replica.matchIndex() > 0 ? "is catching up" : "is being created";
+                incomplete.add("the replica on " + node + " " + how);
             }
         });
         return complete.size() + " of " + Math.max(wanted, byNode.size()) + " replicas are complete"
-                + (incomplete.isEmpty() ? "" : ", " + String.join(", ", incomplete));
+                + (incomplete.isEmpty() ? "" : "; " + String.join("; ", incomplete));
     }
 }

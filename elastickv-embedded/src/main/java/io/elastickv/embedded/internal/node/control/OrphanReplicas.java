@@ -4,42 +4,50 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Replicas that look for a leader of a group that does not have them: they were made, and fed, for a leader that was
- * lost before the group had them as members. As what they have may have been counted on, only a later configuration
- * proves to their nodes that they are not needed (see
- * {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). For a shard, used on its loop.
+ * Detects replicas that keep looking for a leader although they are not members of their group.
+ *
+ * <p>Such an orphan was created, and received data, for a leader that failed before the replica's membership was
+ * committed. The group may have relied on the orphan's data, so only a later configuration proves to the orphan's node
+ * that the replica can be deleted (see {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). All calls
+ * for one shard must be made on that shard's event loop.
  */
 final class OrphanReplicas {
 
-    /** One that is about to become a member, or was one until now, does not look for that long. */
-    private static final long PATIENCE_NANOS = 10_000_000_000L;
+    /** A replica that is just being added or removed does not look for a leader for this long. */
+    private static final long ORPHAN_AFTER_NANOS = 10_000_000_000L;
 
-    /** Said several times a second while it is so. */
+    /** An orphan is reported several times per second, so it is forgotten after this time without a report. */
     private static final long SILENCE_NANOS = 5_000_000_000L;
 
     private record Orphan(int shard, String node) {}
 
-    private record Heard(long sinceNanos, long lastNanos, boolean told) {}
+    private record Sighting(long sinceNanos, long lastNanos, boolean told) {}
 
-    private final Map<Orphan, Heard> heard = new ConcurrentHashMap<>();
+    private final Map<Orphan, Sighting> sightings = new ConcurrentHashMap<>();
 
-    /** Takes note of one; whether it has looked for a leader for long, and is yet to be told. Then it counts anew. */
+    /**
+     * Records a report of an orphan. Returns true if the orphan has looked for a leader for a long time and has not
+     * been excluded yet. In that case, the waiting period starts again.
+     */
     boolean isLasting(int shard, String node, long nowNanos) {
         Orphan orphan = new Orphan(shard, node);
-        Heard before = heard.get(orphan);
+        Sighting before = sightings.get(orphan);
         if (before == null || nowNanos - before.lastNanos > SILENCE_NANOS) {
-            heard.values().removeIf(last -> nowNanos - last.lastNanos > SILENCE_NANOS);
-            heard.put(orphan, new Heard(nowNanos, nowNanos, false));
+            sightings.values().removeIf(last -> nowNanos - last.lastNanos > SILENCE_NANOS);
+            sightings.put(orphan, new Sighting(nowNanos, nowNanos, false));
             return false;
         }
-        boolean lasting = !before.told && nowNanos - before.sinceNanos >= PATIENCE_NANOS;
-        heard.put(orphan, new Heard(lasting ? nowNanos : before.sinceNanos, nowNanos, before.told));
+        boolean lasting = !before.told && nowNanos - before.sinceNanos >= ORPHAN_AFTER_NANOS;
+        sightings.put(orphan, new Sighting(lasting ? nowNanos : before.sinceNanos, nowNanos, before.told));
         return lasting;
     }
 
-    /** There is a configuration that proves it: once is enough, however long its node needs to delete the replica. */
+    /**
+     * Records that a committed configuration excludes the orphan. One such configuration is enough, however long the
+     * node takes to delete the replica.
+     */
     void told(int shard, String node) {
-        heard.computeIfPresent(
-                new Orphan(shard, node), (key, last) -> new Heard(last.sinceNanos, last.lastNanos, true));
+        sightings.computeIfPresent(
+                new Orphan(shard, node), (key, last) -> new Sighting(last.sinceNanos, last.lastNanos, true));
     }
 }

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes what changes the slots that shards own, for the shards that this node leads, and tells what they own.
- * Whoever asks may ask again: each step counts once. Thread-safe; nothing blocks.
+ * Proposes changes of slot ownership, and reports the current ownership, for the shards that this node leads. Every
+ * request is idempotent, so callers may retry. Thread-safe and non-blocking.
  */
 final class OwnershipChanges {
 
@@ -41,9 +41,9 @@ final class OwnershipChanges {
     }
 
     /**
-     * Tells what a shard owns, with all that was answered before it was asked.
+     * Reads a shard's slot ownership linearizably.
      *
-     * @param answer gets null if this node cannot tell
+     * @param answer receives the ownership, or null if this node cannot confirm that it leads the shard
      */
     void ownership(int shard, Consumer<@Nullable Owned> answer) {
         onLeader(
@@ -56,8 +56,8 @@ final class OwnershipChanges {
     }
 
     /**
-     * Lets no change happen any more that expects an epoch, also none that is in the log already or is still on its
-     * way.
+     * Prevents every ownership change that expects {@code expectedEpoch} from taking effect afterwards. This includes
+     * changes that are still in flight or are in the log but not yet applied.
      */
     void fence(int shard, long expectedEpoch, long epoch, Consumer<Answer> answer) {
         onLeader(
@@ -65,16 +65,20 @@ final class OwnershipChanges {
                 host -> {
                     long now = host.stateMachine().ownership().epoch();
                     if (now != expectedEpoch) {
-                        answer.accept(Answer.done("its epoch is " + now));
+                        answer.accept(Answer.done("the shard's epoch is " + now));
                     } else {
                         OwnershipCommand.RaiseEpoch command = new OwnershipCommand.RaiseEpoch(expectedEpoch, epoch);
-                        propose(host, CommandCodec.encode(Envelope.of(command)), answer, "its epoch is " + epoch);
+                        propose(
+                                host,
+                                CommandCodec.encode(Envelope.of(command)),
+                                answer,
+                                "the shard's epoch is " + epoch);
                     }
                 },
                 () -> answer.accept(NOT_LEADER));
     }
 
-    /** Splits a shard, once. */
+    /** Splits a shard, unless this split has already happened. */
     void split(OwnershipProtocol.Split request, Consumer<Answer> answer) {
         onLeader(request.shard(), host -> split(host, request, answer), () -> answer.accept(NOT_LEADER));
     }
@@ -88,18 +92,19 @@ final class OwnershipChanges {
             return;
         }
         if (now.given() != null) {
-            answer.accept(Answer.later("it has not deleted yet what it gave away"));
+            answer.accept(Answer.later("the shard has not yet deleted the slots that it gave away in a merge"));
             return;
         }
         if (now.slots().isEmpty()
                 || request.firstSlot() <= now.slots().first()
                 || request.firstSlot() > now.slots().last()) {
-            answer.accept(Answer.refused(
-                    "slot " + request.firstSlot() + " is not within " + now.slots() + ", or is the first of them"));
+            answer.accept(Answer.refused("slot " + request.firstSlot()
+                    + " cannot start a new shard: it must be one of the slots " + now.slots() + ", but not the first"));
             return;
         }
         if (inEffect.version() != committed.version() || !committed.learners().isEmpty()) {
-            answer.accept(Answer.later("its members are being changed, learners are " + committed.learners()));
+            answer.accept(Answer.later(
+                    "a membership change of the shard is in progress; the learners are " + committed.learners()));
             return;
         }
         OwnershipCommand.SplitShard command = new OwnershipCommand.SplitShard(
@@ -109,21 +114,24 @@ final class OwnershipChanges {
                 request.child(),
                 request.childEpoch(),
                 firstMembers(host.member(), committed).encode());
-        propose(host, command, answer, "it is split");
+        propose(host, command, answer, "the shard is split");
     }
 
-    /** An epoch is past: perhaps because the split was done already. */
+    /** Returns the response for a request whose epoch is outdated, possibly because the split already happened. */
     private static Answer otherEpoch(OwnershipProtocol.Split request, Ownership now) {
         boolean done = now.epoch() >= request.epoch()
                 && !now.slots().isEmpty()
                 && now.slots().last() < request.firstSlot();
         return done
-                ? Answer.done("it is split")
-                : Answer.refused("its epoch is " + now.epoch() + ", expected " + request.expectedEpoch() + "; it has "
-                        + now.slots());
+                ? Answer.done("the shard is split")
+                : Answer.refused("the shard's epoch is " + now.epoch() + " instead of the expected "
+                        + request.expectedEpoch() + ", and the shard owns slots " + now.slots());
     }
 
-    /** The voters, and whoever leads them first: that node should lead the new group too. */
+    /**
+     * Returns the child's first configuration: the parent's voters, with the parent's leader first so that the same
+     * node leads the child.
+     */
     private static Configuration firstMembers(String leader, Configuration present) {
         List<String> voters = new ArrayList<>(present.voters());
         if (voters.remove(leader)) {
@@ -136,14 +144,14 @@ final class OwnershipChanges {
         propose(host, CommandCodec.encode(Envelope.of(command)), answer, done);
     }
 
-    /** Proposes what {@link #onLeader} has looked at; the bytes pass to the log. */
+    /** Proposes a command from within a step of {@link #onLeader}. The log takes ownership of {@code envelope}. */
     void propose(ShardHost host, byte[] envelope, Consumer<Answer> answer, String done) {
         host.endpoint().write(envelope, new ProposalCallback() {
             @Override
             public void applied(Object result) {
                 if (result instanceof CommandResult.WrongShard wrong) {
-                    // Nothing was changed. If this very step was taken before, asking again tells so.
-                    answer.accept(Answer.later("its epoch is " + wrong.epoch() + " meanwhile"));
+                    // The command changed nothing. If this step was already applied earlier, a retry reports that.
+                    answer.accept(Answer.later("the shard's epoch has changed to " + wrong.epoch()));
                 } else {
                     LOG.debug("node {}: shard {}: {}", self, host.group().groupId(), done);
                     answer.accept(Answer.done(done));
@@ -152,18 +160,22 @@ final class OwnershipChanges {
 
             @Override
             public void notProposed(Refusal reason, @Nullable String leaderHint) {
-                answer.accept(
-                        new Answer(reason == Refusal.NOT_LEADER ? State.NO_LEADER : State.LATER, "not now: " + reason));
+                answer.accept(new Answer(
+                        reason == Refusal.NOT_LEADER ? State.NO_LEADER : State.LATER,
+                        "the leader cannot accept the change at the moment: " + reason));
             }
 
             @Override
             public void unknown() {
-                answer.accept(Answer.later("the leadership was lost meanwhile"));
+                answer.accept(Answer.later("the leader lost its leadership before the change was committed"));
             }
         });
     }
 
-    /** Runs a step on the loop of a shard led here, with a state that has all that was answered before. */
+    /**
+     * Runs {@code step} on the shard's event loop, after the state machine has applied all acknowledged writes. Runs
+     * {@code otherwise} instead if this node does not lead the shard.
+     */
     void onLeader(int shard, Consumer<ShardHost> step, Runnable otherwise) {
         ShardHost host = shards.get(shard);
         if (host == null) {
@@ -188,7 +200,7 @@ final class OwnershipChanges {
         try {
             host.loop().execute(() -> host.group().read(then));
         } catch (RejectedExecutionException e) {
-            LOG.debug("a loop has ended already", e);
+            LOG.debug("an ownership request was dropped because the event loop has stopped", e);
             otherwise.run();
         }
     }

@@ -13,56 +13,60 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of what a shard's leader is asked about the slots that the shard owns.
+ * Defines the wire format of the requests that read or change the slots that a shard owns. A request is sent to the
+ * shard's leader unless noted otherwise.
  *
  * <pre>
  * ownership   shard i32
- *   answer    nothing from one that does not lead; otherwise epoch i64 | ranges u16, each first u16, last u16
- *               | given u8 | if so: epoch i64, first u16, last u16, to i32
+ *   response  empty if the node is not the leader; otherwise epoch i64 | ranges u16, each first u16, last u16
+ *               | given u8 | if given: epoch i64, first u16, last u16, target shard i32
  * split       shard i32 | expected epoch i64 | epoch i64 | first slot u16 | child i32 | child's epoch i64
  * measure     shard i32 | first slot u16
- * give        shard i32 | expected epoch i64 | epoch i64 | first u16 | last u16 | to i32 | leader of to
- * absorb      to the leader of the shard that gave: shard i32 | to i32 | epoch i64 | first u16 | last u16 |
- *                      leader of to
- * take in     to that leader: shard i32 | the command as it is proposed
+ * give        shard i32 | expected epoch i64 | epoch i64 | first u16 | last u16 | target shard i32
+ *               | target's leader
+ * absorb      to the source shard's leader: shard i32 | target shard i32 | epoch i64 | first u16 | last u16
+ *               | target's leader
+ * take in     to the target shard's leader: shard i32 | the encoded command to propose
  * drop        shard i32 | epoch i64
  * remove      to any node: shard i32
  * fence       shard i32 | expected epoch i64 | epoch i64
- *   answers   as that of a change in {@link ReplicaProtocol}; of measure the text is the last slot if it is done
  * </pre>
+ *
+ * <p>Except for {@code ownership}, every response has the format of the response to a change in
+ * {@link ReplicaProtocol}. The text of a successful response to {@code measure} is the last slot that fits.
  */
 public final class OwnershipProtocol {
 
-    /** RPC method: split a shard. */
+    /** The RPC method that splits a shard. */
     static final int METHOD_SPLIT = 7;
 
-    /** RPC method: what a shard owns. */
+    /** The RPC method that returns the slots that a shard owns. */
     static final int METHOD_OWNERSHIP = 8;
 
-    /** RPC method: how many slots fit into a piece. */
+    /** The RPC method that determines how many slots fit into one merge chunk. */
     static final int METHOD_MEASURE = 9;
 
-    /** RPC method: give slots away. */
+    /** The RPC method that makes the source shard of a merge give slots away. */
     static final int METHOD_GIVE = 10;
 
-    /** RPC method: have what was given taken in. */
+    /** The RPC method that makes the source shard send the given slots to the target shard. */
     static final int METHOD_ABSORB = 11;
 
-    /** RPC method: take in what another shard gave. */
+    /** The RPC method that delivers the given slots to the target shard. */
     static final int METHOD_TAKE_IN = 12;
 
-    /** RPC method: delete what was given. */
+    /** The RPC method that makes the source shard delete the slots that it gave away. */
     static final int METHOD_DROP = 13;
 
-    /** RPC method: delete the replica of a shard that is gone. */
+    /** The RPC method that deletes a replica of a shard that was merged away. */
     public static final int METHOD_REMOVE = 14;
 
-    /** RPC method: let nothing happen any more that expects an epoch. */
+    /** The RPC method that blocks all further ownership changes that expect a given epoch. */
     static final int METHOD_FENCE = 18;
 
     /**
-     * A request to split a shard; see {@link io.elastickv.embedded.internal.command.OwnershipCommand.SplitShard}. The
-     * child's first members are those that the shard has then.
+     * A request to split a shard. The child starts with the members that the parent has at that time. See
+     * {@link io.elastickv.embedded.internal.command.OwnershipCommand.SplitShard}.
      */
     record Split(int shard, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch) {
 
@@ -75,7 +79,7 @@ public final class OwnershipProtocol {
                     .putLong(childEpoch));
         }
 
-        /** Decodes; an IllegalArgumentException says that it is malformed. */
+        /** Decodes a request, or throws {@link IllegalArgumentException} if the bytes are malformed. */
         static Split decode(ByteBuffer bytes) {
             return ByteReader.decode(
                     "split",
@@ -85,10 +89,10 @@ public final class OwnershipProtocol {
     }
 
     /**
-     * A request to give slots away; see {@link io.elastickv.embedded.internal.command.OwnershipCommand.GiveSlots}.
+     * A request to give slots away. See {@link io.elastickv.embedded.internal.command.OwnershipCommand.GiveSlots}.
      *
-     * @param leader of {@code to}: the slots are sent there at once, as nobody serves them meanwhile; empty if that is
-     *     to be asked for later
+     * @param leader the leader of the target shard {@code to}. The slots are sent there immediately, because they are
+     *     unavailable until they arrive. If the name is empty, a separate {@link Absorb} request sends the slots later
      */
     public record Give(int shard, long expectedEpoch, long epoch, int first, int last, int to, String leader) {
 
@@ -103,7 +107,7 @@ public final class OwnershipProtocol {
                     .putRaw(name));
         }
 
-        /** Decodes; an IllegalArgumentException says that it is malformed. */
+        /** Decodes a request, or throws {@link IllegalArgumentException} if the bytes are malformed. */
         static Give decode(ByteBuffer bytes) {
             return ByteReader.decode(
                     "slots to give",
@@ -120,12 +124,12 @@ public final class OwnershipProtocol {
     }
 
     /**
-     * A request to have slots taken in that were given away.
+     * A request to send slots that were given away to their target shard.
      *
-     * @param shard that gave them
-     * @param to that takes them in
-     * @param epoch in which they were given
-     * @param leader of {@code to}
+     * @param shard the source shard
+     * @param to the target shard
+     * @param epoch the epoch in which the slots were given away
+     * @param leader the leader of the target shard
      */
     public record Absorb(int shard, int to, long epoch, int first, int last, String leader) {
 
@@ -139,7 +143,7 @@ public final class OwnershipProtocol {
                     .putRaw(name));
         }
 
-        /** Decodes; an IllegalArgumentException says that it is malformed. */
+        /** Decodes a request, or throws {@link IllegalArgumentException} if the bytes are malformed. */
         static Absorb decode(ByteBuffer bytes) {
             Absorb absorb = ByteReader.decode(
                     "slots to absorb",
@@ -153,11 +157,11 @@ public final class OwnershipProtocol {
     }
 
     /**
-     * What a shard owns.
+     * The slots that a shard owns.
      *
-     * @param epoch of its ownership
-     * @param slots in order
-     * @param given what it gave away and has not deleted; null if there is nothing
+     * @param epoch the shard's ownership epoch
+     * @param slots the slot ranges, in ascending order
+     * @param given the slots that the shard has given away but not yet deleted, or null if there are none
      */
     public record Owned(
             long epoch, List<SlotRange> slots, @Nullable GivenSlots given) {
@@ -180,7 +184,7 @@ public final class OwnershipProtocol {
             });
         }
 
-        /** Decodes; an IllegalArgumentException says that it is malformed. */
+        /** Decodes a response, or throws {@link IllegalArgumentException} if the bytes are malformed. */
         static Owned decode(byte[] bytes) {
             return ByteReader.decode("an ownership", bytes, in -> {
                 long epoch = in.getLong();
@@ -194,7 +198,7 @@ public final class OwnershipProtocol {
         }
     }
 
-    /** All that remains. */
+    /** Reads all remaining bytes as UTF-8 text. */
     private static String text(ByteReader in) {
         return new String(in.getRest(), UTF_8);
     }

@@ -20,30 +20,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends what a shard gave away to the leader of the one that takes it in: as one entry of its log, or as several if it
- * has become more than that takes. Thread-safe.
+ * Sends a merge chunk from the source shard to the leader of the target shard. The chunk is sent as one log entry, or
+ * in several parts if it has grown too large for one entry. Thread-safe.
  */
 final class PieceSender {
 
-    /** Runs what takes milliseconds; if that fails it tells who waits. */
+    /** Runs a task that takes milliseconds outside the event loop, and reports a failure to {@code answer}. */
     interface Later {
         void run(Consumer<Answer> answer, Runnable task);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(PieceSender.class);
 
-    /** Shorter than what whoever asks waits before it takes a step for not taken. */
+    /** Shorter than the time after which the placement driver assumes that a step was not executed. */
     private static final long TAKE_IN_NANOS = 3_000_000_000L;
 
-    /** What there is around a command, at most. */
+    /** The maximum size of the envelope around a command. */
     private static final int ENVELOPE_BYTES = 32;
 
-    /** A part that is refused for a second is not worth waiting for: perhaps another node leads. */
-    private static final int MOST_REFUSALS = 20;
+    /** Limits the retries of a refused part to about one second, because the target may have a new leader. */
+    private static final int MAX_REFUSALS = 20;
 
     private static final long AFTER_REFUSAL_NANOS = 50_000_000L;
 
-    /** Of the number of an attempt; the rest is the term. */
+    /** The low bits of an attempt's ID hold a counter. The remaining bits hold the Raft term. */
     private static final int ATTEMPT_BITS = 24;
 
     private final ReplicaChanges.Calls calls;
@@ -60,11 +60,11 @@ final class PieceSender {
     }
 
     /**
-     * Reads what was given and sends it.
+     * Reads the slots that were given away and sends them to the target shard.
      *
-     * @param term in which this node leads the shard that gave it
-     * @param sessions what that shard remembers
-     * @param ended is told how that went
+     * @param term the Raft term in which this node leads the source shard
+     * @param sessions the source shard's client sessions
+     * @param ended receives the outcome
      */
     void send(
             OwnershipProtocol.Absorb request,
@@ -74,7 +74,7 @@ final class PieceSender {
             Consumer<Answer> ended) {
         Piece piece = host.stateMachine().readGiven(request.epoch(), sessions);
         if (piece == null) {
-            ended.accept(Answer.later("the slots are deleted"));
+            ended.accept(Answer.later("the source shard has already deleted the slots"));
             return;
         }
         Command whole = absorbing(request, piece);
@@ -83,18 +83,19 @@ final class PieceSender {
             send(request, SlotMoves.encoded(whole), ended, ended);
         } else if (version.isAtLeast(ClusterVersion.SECOND)) {
             LOG.info(
-                    "shard {}: slots {} to {} need {} bytes: they are moved part by part",
+                    "shard {}: slots {} to {} hold {} bytes, which exceeds one log entry, so they are moved in parts",
                     request.shard(),
                     request.first(),
                     request.last(),
                     bytes);
-            // Only one node leads in a term, and it counts.
+            // The ID is unique because a term has only one leader, and that leader counts its attempts.
             long attempt = term << ATTEMPT_BITS | (attempts.incrementAndGet() & ((1 << ATTEMPT_BITS) - 1));
             List<Command> parts = parts(request, PieceParts.of(piece, sizes.partBytes()), attempt);
             sendPart(request, host.loop(), parts, 0, 0, ended);
         } else {
-            ended.accept(Answer.later(
-                    "the slots need " + bytes + " bytes, which is too much until all nodes run the present version"));
+            ended.accept(Answer.later("the slots hold " + bytes
+                    + " bytes, which is too much to move before cluster version 2 is"
+                    + " active; finish upgrading all nodes"));
         }
     }
 
@@ -113,8 +114,9 @@ final class PieceSender {
     }
 
     /**
-     * Each part once the one before is there. One that a busy leader refuses is tried again for a while, or under load
-     * there would never be all of them; after that, or if one gets lost, the next attempt begins anew.
+     * Sends one part, and sends the next part once the target has applied it. A part that a busy leader refuses is
+     * retried for a while, because otherwise a transfer under load might never finish. If the retries are exhausted or
+     * a part is lost, the next attempt starts again from the first part.
      */
     private void sendPart(
             OwnershipProtocol.Absorb request,
@@ -126,7 +128,7 @@ final class PieceSender {
         Consumer<Answer> answered = taken -> {
             if (taken.isDone() && number < parts.size() - 1) {
                 later.run(ended, () -> sendPart(request, loop, parts, number + 1, 0, ended));
-            } else if (taken.isDone() || refused == MOST_REFUSALS) {
+            } else if (taken.isDone() || refused == MAX_REFUSALS) {
                 ended.accept(taken);
             } else {
                 Runnable again = () -> sendPart(request, loop, parts, number, refused + 1, ended);
@@ -137,7 +139,7 @@ final class PieceSender {
         send(request, SlotMoves.encoded(parts.get(number)), answered, ended);
     }
 
-    /** Sends what is to be taken in; {@code unanswered} is told if there is no answer. */
+    /** Sends a command to the target's leader. Notifies {@code unanswered} if the leader does not respond. */
     private void send(
             OwnershipProtocol.Absorb request, byte[] command, Consumer<Answer> answered, Consumer<Answer> unanswered) {
         byte[] message = ByteWriter.encode(out -> out.putInt(request.to()).putRaw(command));
@@ -148,7 +150,8 @@ final class PieceSender {
                 try {
                     taken = ReplicaProtocol.answer(bytes);
                 } catch (IllegalArgumentException e) {
-                    taken = Answer.later("an answer cannot be read: " + e.getMessage());
+                    taken = Answer.later(
+                            "the answer of node " + request.leader() + " cannot be read: " + e.getMessage());
                 }
                 answered.accept(taken);
             }

@@ -21,13 +21,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out whether a deployment may go on, by asking the leaders of all groups. Thread-safe; its method blocks. */
+/**
+ * Determines whether a node is ready and whether it can be stopped safely, by querying the leaders of all groups.
+ * Thread-safe; {@link #of} blocks.
+ */
 public final class ReadinessCheck {
 
-    /** Longer than the heartbeats of a leader are apart, and than a replica needs that follows. */
-    private static final long PATIENCE_NANOS = 2_000_000_000L;
+    /** The maximum duration of a check. It exceeds the heartbeat interval and the lag of a healthy follower. */
+    private static final long MAX_CHECK_NANOS = 2_000_000_000L;
 
-    /** For one leader: the others must be asked, too. */
+    /** The timeout for a single leader. It is short so that time remains for the other leaders. */
     private static final long ANSWER_NANOS = 200_000_000L;
 
     private static final long PAUSE_MILLIS = 20;
@@ -36,7 +39,7 @@ public final class ReadinessCheck {
     private final Supplier<CatalogState> catalog;
     private final Router router;
     private final ControlProtocol control;
-    /** Groups of which this node had all that it is to have when their leaders last answered. */
+    /** The groups for which this node lacked nothing when the group's leader last responded. */
     private final Set<Integer> complete = ConcurrentHashMap.newKeySet();
 
     public ReadinessCheck(String self, Supplier<CatalogState> catalog, Router router, ControlProtocol control) {
@@ -47,13 +50,13 @@ public final class ReadinessCheck {
     }
 
     /**
-     * See {@link io.elastickv.api.ClusterView#readiness}.
+     * Implements {@link io.elastickv.api.ClusterView#readiness}.
      *
      * @param storageless whether the node is known to store no data, so that no replica is expected on it
      */
     public Readiness of(String node, boolean storageless, Duration timeout) {
         long began = System.nanoTime();
-        long deadlineNanos = began + Math.min(Timeouts.nanos(timeout), PATIENCE_NANOS);
+        long deadlineNanos = began + Math.min(Timeouts.nanos(timeout), MAX_CHECK_NANOS);
         CatalogState known = catalog.get();
         if (known.revision() == 0) {
             List<String> why = List.of("the cluster has not formed yet");
@@ -78,8 +81,10 @@ public final class ReadinessCheck {
     }
 
     /**
-     * What this node had once it does not lose before it is started again. So it is as ready as before while a group
-     * has no leader: else the death of one node would take all others out of the load balancer.
+     * Returns the reason why {@code node} lacks a complete replica of the group, or null if nothing is missing.
+     *
+     * <p>While a group has no leader, this node keeps its previous result, because a running node does not lose data.
+     * Otherwise the failure of one node would take all other nodes out of the load balancer.
      */
     private @Nullable String missing(int group, GroupHealth health, String node) {
         String missing = health.missing(node);
@@ -108,7 +113,7 @@ public final class ReadinessCheck {
                 .filter(node -> node.lifecycle() != NodeState.Lifecycle.DRAINING)
                 .count();
         int wanted = Math.min(known.settings().replicationFactor(), staying);
-        // Nobody would make the missing ones otherwise.
+        // Expect a replica on every node only if the placement driver will create the missing replicas.
         boolean isRepaired = !storageless && known.settings().automation() != Automation.OFF;
         Map<Integer, GroupHealth> groups = new TreeMap<>();
         known.shards()

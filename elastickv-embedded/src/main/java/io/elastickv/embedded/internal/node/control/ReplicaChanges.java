@@ -37,18 +37,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the members of the groups that this node leads, one step at a time and without remembering anything between
- * steps: {@link ChangePlanner} derives the next one from the group's configuration, so a step that was lost with a
- * leader, a message or a process is simply taken again. Thread-safe; nothing blocks.
+ * Changes the members of the groups that this node leads, one step at a time. No progress is stored between steps.
+ * {@link ChangePlanner} derives each step from the group's configuration, so a step that is interrupted by a leader
+ * change, a lost message or a crash is simply repeated. Thread-safe and non-blocking.
  */
 public final class ReplicaChanges {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaChanges.class);
     private static final long MAKE_TIMEOUT_NANOS = 5_000_000_000L;
-    /** How seldom it is looked for members that have no replica: theirs may be made in a moment. */
-    private static final int UNMADE_ROUNDS = 5;
+    /**
+     * The number of repair passes between checks for members without a replica. The check is infrequent because such a
+     * replica may be about to be created.
+     */
+    private static final int MISSING_CHECK_PASSES = 5;
 
-    /** Asks a node, as {@link io.elastickv.embedded.internal.transport.NodeRpc} does. */
+    /** Sends an RPC to a node, like {@link io.elastickv.embedded.internal.transport.NodeRpc}. */
     public interface Calls {
         void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }
@@ -76,18 +79,22 @@ public final class ReplicaChanges {
     private final Admission admission;
     private final long silenceNanos;
 
-    /** The shards for which a replica is being made; and what hindered the last step. */
+    /** The shards for which a replica is being created. */
     private final Set<Integer> making = ConcurrentHashMap.newKeySet();
 
-    private final Map<Integer, String> hindrances = new ConcurrentHashMap<>();
+    /** The reason why the last step failed, by shard. */
+    private final Map<Integer, String> lastProblems = new ConcurrentHashMap<>();
+
     private final MemoryRefusals refusals;
     private final OrphanReplicas orphans = new OrphanReplicas();
-    /** How often {@link #repair} was called. */
-    private final AtomicInteger rounds = new AtomicInteger();
+    /** The number of calls of {@link #repair}. */
+    private final AtomicInteger passes = new AtomicInteger();
 
     /**
-     * @param silenceNanos after how long of silence a replica is not counted on any more; leaders' heartbeats are more
-     *     frequent
+     * Creates an instance that creates replicas without checking for free memory.
+     *
+     * @param silenceNanos the time without a response after which a replica is considered unavailable; must be longer
+     *     than the heartbeat interval
      */
     public ReplicaChanges(
             String self,
@@ -118,9 +125,9 @@ public final class ReplicaChanges {
         this.calls = calls;
     }
 
-    /** Takes the next step for every shard led here that needs one; to be called a few times a second. */
+    /** Takes the next repair step for every shard that this node leads. Call this method a few times per second. */
     public void repair() {
-        int round = rounds.getAndIncrement();
+        int pass = passes.getAndIncrement();
         Map<String, String> directories = directories();
         for (ShardHost host : shards.values()) {
             ReplicaStatus status = host.group().status();
@@ -132,11 +139,11 @@ public final class ReplicaChanges {
                     }
                 });
             }
-            if (round % UNMADE_ROUNDS == 0
+            if (pass % MISSING_CHECK_PASSES == 0
                     && host.birth().isSplitOff()
                     && status.role() == Role.LEADER
                     && !host.group().isQuiescent()) {
-                onLoop(host, () -> makeMissing(host, round / UNMADE_ROUNDS));
+                onLoop(host, () -> makeMissing(host, pass / MISSING_CHECK_PASSES));
             }
         }
     }
@@ -151,7 +158,7 @@ public final class ReplicaChanges {
         }
     }
 
-    /** Takes the next step of a change that somebody asks for, and tells how far it is. */
+    /** Takes the next step of a requested change, and reports the progress to {@code answer}. */
     void ask(ReplicaProtocol.Change request, Consumer<Answer> answer) {
         ShardHost host = shards.get(request.shard());
         if (host == null) {
@@ -180,9 +187,9 @@ public final class ReplicaChanges {
             if (refusal != null) {
                 answer.accept(Answer.refused(refusal));
             } else {
-                String hindrance = hindrances.get(request.shard());
+                String problem = lastProblems.get(request.shard());
                 take(host, step);
-                answer.accept(Answer.later(hindrance == null ? "it has begun" : hindrance));
+                answer.accept(Answer.later(problem == null ? "the change has started" : problem));
             }
         });
         if (!taken) {
@@ -190,7 +197,10 @@ public final class ReplicaChanges {
         }
     }
 
-    /** The node has a replica of a shard and knows nobody who leads it; said again and again while that is so. */
+    /**
+     * Handles a report that {@code node} has a replica of the shard but knows no leader. The node repeats the report
+     * for as long as this is the case.
+     */
     public void leaderless(String node, int shard) {
         ShardHost host = shards.get(shard);
         if (host == null || host.group().status().role() != Role.LEADER) {
@@ -204,7 +214,8 @@ public final class ReplicaChanges {
                     && !making.contains(shard)
                     && orphans.isLasting(shard, node, host.loop().nowNanos())) {
                 LOG.info(
-                        "node {}: {}: node {} has a replica that is no member, and is told so",
+                        "node {}: {}: node {} has a replica that is not a member of the group;"
+                                + " excluding the replica so that its node deletes it",
                         self,
                         GroupName.of(shard),
                         node);
@@ -213,7 +224,7 @@ public final class ReplicaChanges {
         });
     }
 
-    /** How far a node is with getting the state of this replica; empty if it does not. */
+    /** Describes the progress of the snapshot transfer to {@code node}. Returns an empty string if there is none. */
     private static String progressOf(ShardHost host, String node) {
         List<Snapshot> checkpoints = host.group().status().checkpoints();
         return host.checkpoints()
@@ -221,7 +232,7 @@ public final class ReplicaChanges {
                 .progressOf(node, checkpoints.isEmpty() ? 0 : checkpoints.get(0).bytes());
     }
 
-    /** Whether the data directory that {@code member} was in is lost. */
+    /** Returns whether the data directory of {@code member} was lost. */
     boolean isLost(String member) {
         String nodeId = identities.nodeIdOf(MemberId.node(member));
         return nodeId != null && !ShardMembers.isIn(member, nodeId);
@@ -280,14 +291,14 @@ public final class ReplicaChanges {
         host.group().changeMembers(change, new MembershipCallback() {
             @Override
             public void committed() {
-                hindrances.remove(shard);
+                lastProblems.remove(shard);
                 LOG.info("node {}: {}: {} is committed", self, GroupName.of(shard), change);
                 then.run();
             }
 
             @Override
             public void refused(String reason) {
-                hindrances.put(shard, reason);
+                lastProblems.put(shard, reason);
                 LOG.debug("node {}: {}: {} is refused: {}", self, GroupName.of(shard), change, reason);
             }
 
@@ -302,7 +313,7 @@ public final class ReplicaChanges {
         });
     }
 
-    /** Has a replica made on a node, and adds it as a learner once it is there. */
+    /** Requests that a node create a replica, and then adds the replica as a learner. */
     private void make(ShardHost host, ChangePlanner.Make make) {
         int shard = host.group().groupId();
         String nodeId = identities.nodeIdOf(make.node());
@@ -320,7 +331,7 @@ public final class ReplicaChanges {
             if (outcome.state() == State.REFUSED) {
                 refusals.add(shard, make.node(), outcome.text(), restores, nowNanos);
             } else {
-                hinder(shard, outcome.text());
+                recordProblem(shard, outcome.text());
             }
             making.remove(shard);
         });
@@ -339,31 +350,33 @@ public final class ReplicaChanges {
                     Made made = Made.decode(answer);
                     if (made.made()) {
                         ReplicaKey key = ReplicaKey.parse(made.text());
-                        // Nothing may come between that changes the members: the key is for the next version of them.
+                        // No other membership change may intervene, because the key is valid only for the next
+                        // configuration version.
                         onLoop(host, () -> {
                             making.remove(shard);
                             join(host, make.node(), nodeId, key);
                         });
                     } else {
                         making.remove(shard);
-                        hinder(shard, "node " + make.node() + " makes no replica: " + made.text());
+                        recordProblem(shard, "node " + make.node() + " did not create the replica: " + made.text());
                     }
                 } catch (IllegalArgumentException e) {
                     making.remove(shard);
-                    hinder(shard, "the answer of node " + make.node() + " cannot be read: " + e.getMessage());
+                    recordProblem(shard, "the answer of node " + make.node() + " cannot be read: " + e.getMessage());
                 }
             }
 
             @Override
             public void failure(RpcFailure failure) {
                 making.remove(shard);
-                hinder(shard, "node " + make.node() + " does not answer");
+                recordProblem(shard, "node " + make.node() + " does not answer");
             }
         });
     }
 
-    private void hinder(int shard, String why) {
-        if (!why.equals(hindrances.put(shard, why))) { // it is tried again some times a second
+    private void recordProblem(int shard, String why) {
+        // Log each reason only once, because the step is retried several times per second.
+        if (!why.equals(lastProblems.put(shard, why))) {
             LOG.info("node {}: {}: {}", self, GroupName.of(shard), why);
         }
     }
@@ -375,8 +388,9 @@ public final class ReplicaChanges {
             return;
         }
         if (!key.isIn(nodeId) || inEffect.version() >= key.version()) {
-            // It may have been a member before, see ReplicaKey; the node removes it when it hears of these members.
-            hinder(host.group().groupId(), "node " + node + " still has a former replica");
+            // The replica may have been a member before (see ReplicaKey). Its node deletes it after receiving the
+            // current configuration.
+            recordProblem(host.group().groupId(), "node " + node + " has not yet deleted its previous replica");
             return;
         }
         change(host, new MemberChange.AddLearner(member), () -> {});
@@ -387,7 +401,7 @@ public final class ReplicaChanges {
             host.loop().execute(() -> host.group().whenProgressIsCurrent(task));
             return true;
         } catch (RejectedExecutionException e) {
-            LOG.debug("a loop has ended already", e);
+            LOG.debug("a membership step was dropped because the event loop has stopped", e);
             return false;
         }
     }

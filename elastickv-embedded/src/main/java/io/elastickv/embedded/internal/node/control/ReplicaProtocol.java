@@ -12,32 +12,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of what nodes ask of each other about replicas (texts: u16 length, modified UTF-8).
+ * Defines the wire format of the requests that create, add and remove replicas. A text is encoded as a u16 length
+ * followed by modified UTF-8.
  *
  * <pre>
- * make, to the node    shard i32 | nodeId of its directory | key | birth of the shard, empty if the cluster
- *                      was formed with it
- *                        | committed configuration, to the end
- *   answer             made u8 | key of the replica that is there now, or why there is none
- * change, to a leader  shard i32 | what u8 (1 add, 2 remove) | node
- *   answer             state u8 | text
+ * make, to the node      shard i32 | nodeId of the node's data directory | replica key
+ *                          | split origin, empty for a shard that has existed since the cluster formed
+ *                          | committed configuration, in the remaining bytes
+ *   response             made u8 | the key of the node's replica, or the reason why there is no replica
+ * change, to the leader  shard i32 | kind u8 (1 add, 2 remove) | node
+ *   response             state u8 | text
  * </pre>
  */
 public final class ReplicaProtocol {
 
-    /** RPC method: make a replica. */
+    /** The RPC method that creates a replica. */
     public static final int METHOD_MAKE = 5;
 
-    /** RPC method: change a shard's replicas. */
+    /** The RPC method that adds or removes a replica of a shard. */
     static final int METHOD_CHANGE = 6;
 
-    /** The states of an answer, by their codes. */
+    /** The states of a response. The index in this list is the code on the wire. */
     private static final List<State> STATES = List.of(State.NO_LEADER, State.DONE, State.LATER, State.REFUSED);
 
     /**
-     * A request to make a replica.
+     * A request to create a replica.
      *
-     * @param birth how the shard began; null if the cluster was formed with it
+     * @param birth the shard's split origin, or null if the shard has existed since the cluster formed
      */
     public record Make(
             int shard,
@@ -56,7 +57,7 @@ public final class ReplicaProtocol {
             });
         }
 
-        /** Decodes; an IllegalArgumentException says that it is malformed. */
+        /** Decodes a request, or throws {@link IllegalArgumentException} if the bytes are malformed. */
         public static Make decode(ByteBuffer buffer) {
             return ByteReader.decode("message about replicas", buffer, in -> {
                 int shard = in.getInt();
@@ -74,10 +75,10 @@ public final class ReplicaProtocol {
     }
 
     /**
-     * The answer to it.
+     * The response to a {@link Make} request.
      *
-     * @param made whether there is a replica
-     * @param text its key, or why there is none
+     * @param made whether the node has a replica
+     * @param text the replica's key, or the reason why there is no replica
      */
     public record Made(boolean made, String text) {
 
@@ -94,9 +95,9 @@ public final class ReplicaProtocol {
     }
 
     /**
-     * A request to change a shard's replicas.
+     * A request to add or remove a replica of a shard.
      *
-     * @param add whether to add one; otherwise to remove one
+     * @param add true to add a replica on {@code node}, false to remove the replica there
      */
     public record Change(int shard, boolean add, String node) {
 
@@ -113,7 +114,7 @@ public final class ReplicaProtocol {
                 int shard = in.getInt();
                 int what = in.getByte();
                 if (what != 1 && what != 2) {
-                    throw new IllegalArgumentException("change of kind " + what);
+                    throw new IllegalArgumentException("unknown kind of replica change: " + what);
                 }
                 return new Change(shard, what == 1, in.getText());
             });

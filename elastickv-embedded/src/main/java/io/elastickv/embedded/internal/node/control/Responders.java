@@ -5,12 +5,12 @@ import io.elastickv.embedded.internal.transport.Responder;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
-/** Answers of this node to itself. */
+/** Creates responders for the requests that a node sends to itself. */
 final class Responders {
 
     private Responders() {}
 
-    /** A responder that completes {@code future}. */
+    /** Returns a responder that completes {@code future} with the response. */
     static Responder to(CompletableFuture<byte[]> future) {
         return new Responder() {
             @Override

@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The steps of moving slots from a shard to its left neighbour (ADR 0016), each at the leader that takes it. Whoever
- * asks may ask again: each step counts once. Thread-safe; nothing blocks.
+ * Executes the steps of a merge, which moves slots from a source shard to its left neighbor, the target shard (ADR
+ * 0016). Each step runs on the leader of the shard that it concerns. Every step is idempotent, so callers may retry.
+ * Thread-safe and non-blocking.
  */
 public final class SlotMoves {
 
@@ -36,21 +37,22 @@ public final class SlotMoves {
     private static final Answer NOT_LEADER = Answer.noLeader("");
 
     /**
-     * How much is moved at once.
+     * The size limits of a merge.
      *
-     * @param pieceBytes what a piece should have at most. Its callers wait while it is read, sent and taken in, and the
-     *     other callers of the shard that takes it in while it is applied; its entries take some four times as much as
-     *     objects, at both leaders and their followers
-     * @param mostBytes what a slot may have that is a piece by itself, and what a piece may have grown to before it is
-     *     given
-     * @param sessionsBytes what may be remembered for retries, which goes along with each piece
-     * @param commandBytes what an entry of the log, and a message, may have; what was given with more is taken in part
-     *     by part
+     * @param pieceBytes the preferred maximum size of a merge chunk. Requests for the chunk's slots wait while the
+     *     chunk is read, sent and applied. Other requests to the target shard wait while the chunk is applied. As
+     *     objects, the chunk's entries need about four times this size on both leaders and on their followers
+     * @param mostBytes the maximum size of a slot that forms a chunk by itself, and the maximum size to which a chunk
+     *     may grow before it is given away
+     * @param sessionsBytes the maximum size of the results that client sessions keep for retries. These results are
+     *     sent with every chunk
+     * @param commandBytes the maximum size of a log entry and of a message. A larger chunk is sent in parts
      */
     public record Sizes(long pieceBytes, long mostBytes, long sessionsBytes, int commandBytes) {
 
         /**
-         * 64 MiB take some two seconds, in which nobody serves the slot; heaps below 768 MB have no room for so much.
+         * The default limits. Moving 64 MiB takes about two seconds, during which the slot is unavailable. A heap
+         * smaller than 768 MB has no room for that much data, and therefore gets a lower limit.
          */
         public static final Sizes DEFAULTS = new Sizes(
                 256 << 10,
@@ -58,7 +60,10 @@ public final class SlotMoves {
                 8 << 20,
                 CommandLimits.MAX_COMMAND_BYTES);
 
-        /** Of a part: half, so that others come in between, and there is room for what surrounds it. */
+        /**
+         * Returns the size of one part of a chunk. Using half of the command limit lets other commands run between the
+         * parts, and leaves room for the envelope.
+         */
         int partBytes() {
             return commandBytes / 2;
         }
@@ -69,10 +74,14 @@ public final class SlotMoves {
     private final Sizes sizes;
     private final ClusterVersion version;
     private final PieceSender sender;
-    /** The shards of which a piece is being read or sent. */
+    /** The shards for which a merge chunk is being read or sent. */
     private final Set<Integer> sending = ConcurrentHashMap.newKeySet();
 
-    /** @param readers reads pieces, which takes milliseconds */
+    /**
+     * Creates an instance.
+     *
+     * @param readers the executor that reads merge chunks, which takes milliseconds
+     */
     SlotMoves(
             OwnershipChanges owners,
             ReplicaChanges.Calls calls,
@@ -86,7 +95,7 @@ public final class SlotMoves {
         this.readers = readers;
     }
 
-    /** Tells how far the slots from {@code first} on, which are the shard's first, fit into a piece. */
+    /** Reports the last slot that fits into a merge chunk that starts at {@code first}, the shard's first slot. */
     void measure(int shard, int first, Consumer<Answer> answer) {
         owners.onLeader(
                 shard,
@@ -96,7 +105,8 @@ public final class SlotMoves {
                     if (now.given() != null
                             || now.slots().isEmpty()
                             || now.slots().first() != first) {
-                        answer.accept(Answer.later("it has slots " + now.slots() + " meanwhile"));
+                        answer.accept(Answer.later(
+                                "the shard's ownership has changed, and the shard owns slots " + now.slots()));
                         return;
                     }
                     Supplier<List<Piece.Session>> sessions = machine.sessions();
@@ -107,26 +117,30 @@ public final class SlotMoves {
 
     private Answer measured(ShardStateMachine machine, int first, List<Piece.Session> sessions) {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
-            // It may be too much by the time that it is given: large values may be in the log already.
-            return Answer.later("shards are not merged before all nodes run the present version");
+            // A chunk could outgrow one log entry before it is given away, because the log may already contain large
+            // values.
+            return Answer.later(
+                    "shards cannot be merged before cluster version 2 is active; finish upgrading all nodes");
         }
         long bytes = 0;
         for (Piece.Session session : sessions) {
             bytes += ByteWriter.sizeOf(session);
         }
         if (bytes > sizes.sessionsBytes()) {
-            return Answer.refused("it remembers " + bytes + " bytes of results for retries, too many to be moved");
+            return Answer.refused("the shard's client sessions hold " + bytes
+                    + " bytes of results for retries, which is too much to move");
         }
         int last = machine.measure(KeySlot.COUNT, sizes.pieceBytes(), sizes.mostBytes());
         return last < first
-                ? Answer.refused(
-                        "slot " + first + " has more than " + sizes.mostBytes() + " bytes, or too many entries")
+                ? Answer.refused("slot " + first + " is too large to move: it has more than " + sizes.mostBytes()
+                        + " bytes, or too many entries")
                 : Answer.done(Integer.toString(last));
     }
 
     /**
-     * Gives slots away, unless they have become too large for a piece, and sends them to who takes them in. That is a
-     * step of its own, and asked for again by whoever drives the merge; but nobody serves the slots before it is done.
+     * Gives slots away, unless they have grown too large for a merge chunk, and sends them to the target shard. Sending
+     * is a separate step that the placement driver also requests. It starts here already because the slots are
+     * unavailable until they arrive.
      */
     void give(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         int shard = request.shard();
@@ -135,19 +149,20 @@ public final class SlotMoves {
                 host -> {
                     Ownership now = host.stateMachine().ownership();
                     if (isGiven(now.given(), request.epoch(), request.first(), request.last(), request.to())) {
-                        answer.accept(Answer.done("the slots are given"));
+                        answer.accept(Answer.done("the slots have already been given away"));
                     } else if (now.epoch() != request.expectedEpoch()
                             || now.given() != null
                             || now.slots().isEmpty()
                             || now.slots().first() != request.first()) {
-                        answer.accept(Answer.refused("its epoch is " + now.epoch() + ", expected "
-                                + request.expectedEpoch() + "; it has " + now.slots()));
+                        answer.accept(Answer.refused("the shard's epoch is " + now.epoch() + " (expected "
+                                + request.expectedEpoch() + "), and the shard owns slots " + now.slots()));
                     } else {
                         later(answer, () -> {
                             long most = sizes.mostBytes();
                             if (host.stateMachine().measure(request.last(), most, most) < request.last()) {
-                                answer.accept(Answer.refused(
-                                        "the slots have grown to more than " + most + " bytes, or too many entries"));
+                                answer.accept(
+                                        Answer.refused("the slots have become too large to move: they have more than "
+                                                + most + " bytes, or too many entries"));
                                 return;
                             }
                             Command give = new OwnershipCommand.GiveSlots(
@@ -158,14 +173,20 @@ public final class SlotMoves {
                                     request.to());
                             host.loop()
                                     .execute(() -> owners.propose(
-                                            host, encoded(give), sending(request, answer), "slots are given"));
+                                            host,
+                                            encoded(give),
+                                            sending(request, answer),
+                                            "the slots have been given away"));
                         });
                     }
                 },
                 () -> answer.accept(NOT_LEADER));
     }
 
-    /** Answers that they are given once they are sent, however that went. */
+    /**
+     * Returns a callback that sends the given slots and then reports the result of giving them away, whether or not the
+     * sending succeeded.
+     */
     private Consumer<Answer> sending(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         return given -> {
             if (given.state() != State.DONE || request.leader().isEmpty()) {
@@ -195,7 +216,7 @@ public final class SlotMoves {
                 && given.to() == to;
     }
 
-    /** Reads what was given and sends it to the leader of the shard that takes it in. */
+    /** Reads the slots that were given away and sends them to the leader of the target shard. */
     void absorb(OwnershipProtocol.Absorb request, Consumer<Answer> answer) {
         int shard = request.shard();
         owners.onLeader(
@@ -208,7 +229,7 @@ public final class SlotMoves {
                             request.first(),
                             request.last(),
                             request.to())) {
-                        answer.accept(Answer.refused("it has not given these slots"));
+                        answer.accept(Answer.refused("the source shard has not given these slots away"));
                         return;
                     }
                     if (!sending.add(shard)) {
@@ -227,18 +248,18 @@ public final class SlotMoves {
     }
 
     /**
-     * Takes in what another shard gave.
+     * Proposes, on the target shard, a command that carries the slots that the source shard gave away.
      *
-     * @param command as it is proposed; passes to this
+     * @param command the encoded command; this method takes ownership of the array
      */
     void takeIn(int shard, byte[] command, Consumer<Answer> answer) {
         later(answer, () -> {
-            // All of it is looked at here: once in the log it must be good.
+            // Decode the whole command first, because a malformed command must never enter the log.
             Command decoded = CommandCodec.decode(command).command();
             OwnershipCommand.AbsorbSlots absorb = slotsOf(decoded);
             String done = decoded instanceof OwnershipCommand.AbsorbPart part && !part.isLast()
-                    ? "a part of slots has arrived"
-                    : "slots are taken in";
+                    ? "a part of the merge chunk has arrived"
+                    : "the slots have been absorbed";
             owners.onLeader(
                     shard,
                     host -> {
@@ -246,7 +267,7 @@ public final class SlotMoves {
                         if (now.epoch() >= absorb.epoch()
                                 && now.slots().contains(absorb.first())
                                 && now.slots().contains(absorb.last())) {
-                            answer.accept(Answer.done("the slots are here"));
+                            answer.accept(Answer.done("the target shard already owns the slots"));
                         } else if (now.epoch() >= absorb.epoch()
                                 || now.given() != null
                                 || now.slots().isEmpty()
@@ -257,7 +278,7 @@ public final class SlotMoves {
                             owners.propose(host, command, answer, done);
                         }
                     },
-                    () -> answer.accept(Answer.later("shard " + shard + " is not led there")));
+                    () -> answer.accept(Answer.later("the node that received the slots does not lead shard " + shard)));
         });
     }
 
@@ -268,10 +289,10 @@ public final class SlotMoves {
         if (command instanceof OwnershipCommand.AbsorbPart part) {
             return part.slots();
         }
-        throw new IllegalArgumentException("another command than one that takes slots in");
+        throw new IllegalArgumentException("expected a command that absorbs slots");
     }
 
-    /** Deletes what was given away, which is taken in. */
+    /** Deletes the slots that were given away, after the target shard has absorbed them. */
     void drop(int shard, long epoch, Consumer<Answer> answer) {
         owners.onLeader(
                 shard,
@@ -280,13 +301,14 @@ public final class SlotMoves {
                     if (given == null) {
                         answer.accept(Answer.done("there is nothing to delete"));
                     } else if (given.epoch() != epoch) {
-                        answer.accept(Answer.refused("it has slots that were given in epoch " + given.epoch()));
+                        answer.accept(Answer.refused(
+                                "the shard holds other slots, which were given away in epoch " + given.epoch()));
                     } else {
                         owners.propose(
                                 host,
                                 encoded(new OwnershipCommand.DropSlots(epoch)),
                                 answer,
-                                "given slots are deleted");
+                                "the slots that were given away have been deleted");
                     }
                 },
                 () -> answer.accept(NOT_LEADER));
@@ -298,13 +320,13 @@ public final class SlotMoves {
                 try {
                     task.run();
                 } catch (RuntimeException
-                        | Error e) { // also when there is no memory for them: it must be possible again
-                    LOG.warn("slots are not moved", e);
+                        | Error e) { // Includes running out of memory, so that the step can be retried.
+                    LOG.warn("a step of a shard merge failed and will be retried", e);
                     answer.accept(Answer.later(String.valueOf(e.getMessage())));
                 }
             });
         } catch (RejectedExecutionException e) {
-            LOG.debug("the node is closing", e);
+            LOG.debug("a step of a shard merge was dropped because the node is closing", e);
             answer.accept(NOT_LEADER);
         }
     }

@@ -28,9 +28,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Splits a shard that nobody sees, and begins checkpoints of the parts, once in a process, soon after its start. A
- * split is applied on a loop while all callers of that loop wait; it takes some hundred microseconds, but the first one
- * in a process some 20 ms, for code that was never loaded, linked or compiled. That is done here, where nobody waits.
+ * Warms up the split code soon after the process starts, by splitting a scratch shard and starting checkpoints of the
+ * resulting shards.
+ *
+ * <p>A split is applied on an event loop, so all requests on that loop wait for it. A split normally takes a few
+ * hundred microseconds. The first split in a process takes about 20 ms, because its code has not been loaded, linked or
+ * compiled yet. The warm-up pays that cost on a background thread.
  */
 public final class SplitWarmUp {
 
@@ -39,25 +42,28 @@ public final class SplitWarmUp {
     private static final int WRITES = 200;
     private static final int NEAR_SLOTS = 100;
 
-    /** Within a bucket, so that one is divided. */
+    /** The slots at which to split. They lie inside buckets, so that each split divides a bucket. */
     private static final int[] CUTS = {10_923, 7_282, 4_855};
 
-    /** Few buckets: with each a map off the heap has to be made. */
+    /** The writes touch only a few buckets, because each bucket needs its own off-heap map. */
     private static final List<byte[]> WRITTEN = writes();
 
     private static final Set<StorageEngine> DONE = ConcurrentHashMap.newKeySet();
 
     private SplitWarmUp() {}
 
-    /** Has it done unless that was done before with the same kind of storage. Takes up to a second of one processor. */
-    public static void soon(NodeConfig config, Executor births) {
+    /**
+     * Schedules the warm-up, unless this process has already done so for the same storage engine. The warm-up takes up
+     * to one second of CPU time.
+     */
+    public static void soon(NodeConfig config, Executor executor) {
         if (!DONE.add(config.storage().engine())) {
             return;
         }
         try {
-            births.execute(() -> rehearse(config));
+            executor.execute(() -> rehearse(config));
         } catch (RejectedExecutionException e) {
-            LOG.debug("node {} is closing, no split is rehearsed", config.name(), e);
+            LOG.debug("node {} skips the split warm-up because the node is closing", config.name(), e);
         }
     }
 
@@ -84,17 +90,17 @@ public final class SplitWarmUp {
                         new OwnershipCommand.SplitShard(split, split + 1, CUTS[split - 1], split, split + 1, members);
                 parent.apply(++index, CommandCodec.encode(Envelope.of(command)));
             }
-            ReplicaProtocol.encode(Answer.done("it is split")); // also on the loop
+            ReplicaProtocol.encode(Answer.done("the shard is split")); // A real split also encodes this on the loop.
             for (ShardStateMachine machine : machines) {
                 for (byte[] write : WRITTEN) {
-                    machine.apply(machine.appliedIndex() + 1, write); // those of other slots are refused
+                    machine.apply(machine.appliedIndex() + 1, write); // Writes to other shards' slots are rejected.
                 }
                 machine.findEntriesToMove();
                 while (machine.tidyUp(WRITES)) {
-                    // until nothing is left to be moved
+                    // Repeat until no entries are left to move.
                 }
                 try (StateCapture checkpoint = machine.beginCapture()) {
-                    // A new shard gets one at once, and callers go on writing.
+                    // A new shard is checkpointed immediately while writes continue.
                     for (byte[] write : WRITTEN) {
                         machine.apply(machine.appliedIndex() + 1, write);
                     }
@@ -105,7 +111,7 @@ public final class SplitWarmUp {
         }
     }
 
-    /** Of keys on both sides of the cuts. */
+    /** Returns writes to keys on both sides of each split point. */
     private static List<byte[]> writes() {
         List<byte[]> writes = new ArrayList<>();
         for (int i = 0; writes.size() < WRITES; i++) {

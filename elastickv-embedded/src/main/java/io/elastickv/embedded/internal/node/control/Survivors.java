@@ -18,40 +18,44 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's side of recovering from a lost majority: reports its replicas, and restarts a group from one of them.
+ * Implements this node's part in recovering from a lost majority. The node reports its replicas, and restarts a group
+ * from one of them on request.
  *
- * <p>That replica becomes the only member of its group, under an identity that it never had: what the former members
- * say, should any of them come back, is for somebody who is no more, and nobody counts their votes. The version of the
- * new configuration is far above any that they could have got to, so whoever hears of both takes this one for the later
- * one.
+ * <p>The chosen replica becomes the only member of its group, under a new identity. If former members return, their
+ * messages are addressed to an identity that no longer exists, and their votes are not counted. The new configuration's
+ * version is far higher than any version that the former members could have reached. A node that receives both
+ * configurations therefore treats the new one as the later one.
  *
  * <pre>
- * left     answer: count u16 | each: group i32, last term i64, last index i64, time of the log i64, usable u8,
+ * left     response: count u16 | each: group i32, last term i64, last index i64, log time i64, usable u8,
  *                    forgetful u8, committed configuration: length i32, bytes
  *                    | the node's {@link Reach}, which nodes of cluster version 2 omit
- * go on    group i32 | version i64 of the newest members that are known       answer: as to a change of replicas
+ * go on    group i32 | version i64 of the newest known configuration
+ *          response: the same as for a change in {@link ReplicaProtocol}
  * </pre>
  */
 public final class Survivors {
 
-    /** RPC method: which replicas are there, and how far is each. */
+    /** The RPC method that lists a node's replicas and the progress of each. */
     public static final int METHOD_LEFT = 20;
 
-    /** RPC method: go on alone. */
+    /** The RPC method that makes a replica continue as the only member of its group. */
     public static final int METHOD_GO_ON = 21;
 
     private static final Logger LOG = LoggerFactory.getLogger(Survivors.class);
 
-    /** More changes of members than the lost ones can have made that nobody here has heard of. */
-    private static final long LEAP = 1_000_000;
+    /**
+     * Exceeds the number of membership changes that the lost members could have made without the survivors' knowledge.
+     */
+    private static final long VERSION_GAP = 1_000_000;
 
     /**
-     * A replica.
+     * The state of a surviving replica.
      *
-     * @param millis time of the newest command that it has applied
-     * @param usable whether it has a state to go on from
-     * @param forgetful whether it may lack something that it acknowledged, and has no leader to get it from
-     * @param committed the newest members that its node knows of
+     * @param millis the timestamp of the newest command that the replica has applied
+     * @param usable whether the replica has a state from which the group can continue
+     * @param forgetful whether the replica may lack entries that it acknowledged, and has no leader to restore them
+     * @param committed the newest configuration that the replica's node knows
      */
     public record Replica(
             int group,
@@ -76,7 +80,7 @@ public final class Survivors {
      */
     public record Report(List<Replica> replicas, @Nullable Reach reach) {}
 
-    /** A request to go on alone. */
+    /** A request to continue as the only member of a group. */
     public record GoOn(int group, long version) {
 
         public byte[] encode() {
@@ -84,7 +88,7 @@ public final class Survivors {
         }
 
         public static GoOn decode(ByteBuffer bytes) {
-            return ByteReader.decode("request to go on", bytes, in -> new GoOn(in.getInt(), in.getLong()));
+            return ByteReader.decode("request to restart a group", bytes, in -> new GoOn(in.getInt(), in.getLong()));
         }
     }
 
@@ -94,8 +98,10 @@ public final class Survivors {
     private final @Nullable LocalReplicas replicas;
 
     /**
-     * @param hosts the open replicas by group; others change it
-     * @param replicas null if the node is storage-less
+     * Creates an instance.
+     *
+     * @param hosts a live view of the open replicas, by group
+     * @param replicas the local replicas, or null if the node is storage-less
      */
     public Survivors(
             String self, Map<Integer, ShardHost> hosts, ShardMembers members, @Nullable LocalReplicas replicas) {
@@ -105,7 +111,7 @@ public final class Survivors {
         this.replicas = replicas;
     }
 
-    /** The replicas here. */
+    /** Returns the state of each replica on this node. */
     public List<Replica> left() {
         List<Replica> left = new ArrayList<>();
         for (ShardHost host : hosts.values()) {
@@ -146,7 +152,7 @@ public final class Survivors {
         });
     }
 
-    /** Reads what {@link #encode} gave; an IllegalArgumentException says that it is something else. */
+    /** Decodes the output of {@link #encode}, or throws {@link IllegalArgumentException} if the bytes are malformed. */
     public static Report decode(byte[] bytes) {
         return ByteReader.decodeNext(
                 "replicas of a node",
@@ -166,28 +172,31 @@ public final class Survivors {
                 Configuration.decode(in.getRaw(in.getInt())));
     }
 
-    /** Lets the replica here go on alone; asking again while it does is harmless. */
+    /**
+     * Makes the local replica continue as the only member of its group. The request may be repeated while the replica
+     * restarts.
+     */
     public Answer goOn(GoOn request) {
         ShardHost host = hosts.get(request.group);
         if (host == null || replicas == null || host.group().status().stateLost()) {
-            return Answer.refused("node " + self + " has no replica to go on from");
+            return Answer.refused("node " + self + " has no usable replica from which to restart the group");
         }
         String leader = host.group().status().leader();
         if (leader != null) {
-            return Answer.later("node " + self + " has heard of its leader " + leader + " just now");
+            return Answer.later("node " + self + " has just learned that the group has a leader, " + leader);
         }
         Configuration logged = host.group().lastConfiguration();
         if (logged != null && logged.members().equals(List.of(host.member()))) {
-            return Answer.later("node " + self + " is about to lead it");
+            return Answer.later("node " + self + " is about to become the group's leader");
         }
-        long version = Math.max(request.version, logged == null ? 0 : logged.version()) + LEAP;
+        long version = Math.max(request.version, logged == null ? 0 : logged.version()) + VERSION_GAP;
         if (replicas.goOnAlone(request.group, version)) {
             LOG.warn(
-                    "node {}: {} goes on from the replica here alone, as it was told to: what only its other replicas"
-                            + " had is lost",
+                    "node {}: {} continues with this node's replica as its only member, as"
+                            + " requested. Writes that only the other replicas had are lost",
                     self,
                     GroupName.of(request.group));
         }
-        return Answer.later("node " + self + " opens its replica anew");
+        return Answer.later("node " + self + " is reopening its replica");
     }
 }

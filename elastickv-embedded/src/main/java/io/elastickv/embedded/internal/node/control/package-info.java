@@ -1,6 +1,6 @@
 /**
- * What a group's leader is asked besides reading and writing: to change its members, to split, to move slots, to hand
- * over. Start at {@code ControlProtocol}.
+ * Sends and handles the requests to a group's leader other than reads and writes: membership changes, splits, the steps
+ * of a merge, and leadership transfers. Start reading at {@code ControlProtocol}.
  */
 @NullMarked
 package io.elastickv.embedded.internal.node.control;

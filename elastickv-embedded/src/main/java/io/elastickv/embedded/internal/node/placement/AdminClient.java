@@ -22,8 +22,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks whoever leads the catalog, this node or another, again until the answer is one or the time is up. Every request
- * may be made more than once. Thread-safe; blocks.
+ * Sends administrative requests to the catalog's leader, which may be this node. A request is retried until it
+ * succeeds, is refused or times out, so the leader may receive it more than once. Thread-safe; the methods block.
  */
 final class AdminClient {
 
@@ -35,7 +35,11 @@ final class AdminClient {
     private final NodeRpc rpc;
     private final Function<Request, CompletableFuture<Answer>> here;
 
-    /** @param here answers what is asked of this node */
+    /**
+     * Creates a client.
+     *
+     * @param here handles a request if this node leads the catalog
+     */
     AdminClient(String self, Router router, NodeRpc rpc, Function<Request, CompletableFuture<Answer>> here) {
         this.self = self;
         this.router = router;
@@ -44,10 +48,10 @@ final class AdminClient {
     }
 
     /**
-     * Asks.
+     * Sends a request, retrying as necessary, and returns the successful response.
      *
-     * @throws InvalidRequestException if it is refused
-     * @throws UnavailableException if there is no answer in time
+     * @throws InvalidRequestException if the leader refuses the request
+     * @throws UnavailableException if the request does not succeed by the deadline
      */
     Answer ask(Kind kind, List<String> arguments, long deadlineNanos) {
         Request request = new Request(kind, arguments);
@@ -63,7 +67,7 @@ final class AdminClient {
                         throw new InvalidRequestException(
                                 InvalidRequestException.Reason.INVALID_ARGUMENT, answer.text());
                     case LATER -> problem = answer.text();
-                    case NO_LEADER -> problem = "the node that led the catalog does not any more";
+                    case NO_LEADER -> problem = "the catalog's leader has changed, and the new leader is not known yet";
                 }
             }
             if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
@@ -72,7 +76,7 @@ final class AdminClient {
         }
     }
 
-    /** Asks once; null if nobody is known to ask, or there is no answer. */
+    /** Sends a request once. Returns null if no leader is known or the leader does not respond. */
     @Nullable
     Answer attempt(Request request, long deadlineNanos) {
         ShardRoute route = router.route(Catalog.GROUP);

@@ -9,50 +9,68 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The bytes of what any node asks of the one that leads the catalog, on behalf of an operator or of a node that joins
- * (texts: u16 length, modified UTF-8).
+ * Defines the wire format of the requests that a node sends to the catalog's leader on behalf of an operator or of a
+ * joining node. A text is encoded as a u16 length followed by modified UTF-8.
  *
  * <pre>
- * request  version u8 = 1 | kind u8 | arguments u8, each a text
- *   answer state u8 | text | body, to the end
+ * request     version u8 = 1 | kind u8 | argument count u8, each argument a text
+ *   response  state u8 | text | body, in the remaining bytes
  * </pre>
  */
 final class AdminProtocol {
 
-    /** RPC method. */
+    /** The RPC method of all administrative requests. */
     static final int METHOD_ADMIN = 26;
 
     private static final int VERSION = 1;
     private static final int MAX_TEXT = 8_000;
 
-    /** The states of an answer, by their codes. */
+    /** The states of a response. The index in this list is the code on the wire. */
     private static final List<State> STATES = List.of(State.DONE, State.REFUSED, State.LATER, State.NO_LEADER);
 
-    /** What is asked for. */
+    /** The kind of a request. */
     enum Kind {
-        /** Name, directory's identity, address, zone: let this node in. The body is empty. */
+        /**
+         * Admits a node. The arguments are the node's name, directory ID, address and zone, optionally followed by its
+         * highest cluster version and whether it uses discovery. The response body is the encoded catalog.
+         */
         JOIN(0),
-        /** Node: let it give away all it has. The body is the revision of the catalog that says so, i64. */
+        /**
+         * Drains the node named in the argument. The response body is the catalog revision that records the drain, as
+         * an i64.
+         */
         DRAIN(1),
-        /** Number of replicas. */
+        /** Sets the replication factor to the argument. */
         REPLICATION(2),
-        /** Name of the automation. */
+        /** Sets the automation level to the constant named in the argument. */
         AUTOMATION(3),
-        /** Shard, first slot of the new one. The text is the number of the operation. */
+        /**
+         * Splits a shard. The arguments are the shard and the first slot of the new shard. The response text is the
+         * operation's ID.
+         */
         SPLIT(4),
-        /** The left shard. The text is the number of the operation. */
+        /**
+         * Merges two adjacent shards. The arguments are the left and the right shard. The response text is the
+         * operation's ID.
+         */
         MERGE(5),
-        /** Shard, from, to. The text is the number of the operation. */
+        /**
+         * Moves a replica. The arguments are the shard, the source node and the target node. The response text is the
+         * operation's ID.
+         */
         MOVE(6),
-        /** Shard, to. The text is the number of the operation. */
+        /**
+         * Transfers a leadership. The arguments are the shard and the target node. The response text is the operation's
+         * ID.
+         */
         TRANSFER(7),
-        /** What would be done. The body is a plan. */
+        /** Computes a plan without executing it. The response body is the plan. */
         PLAN(8),
-        /** What the nodes report of their loads. The body is their reports. */
+        /** Reads the nodes' load reports. The response body contains the reports. */
         LOADS(9),
-        /** Node: let it stay, if it drains. */
+        /** Cancels the drain of the node named in the argument, if that node is draining. */
         STAY(10),
-        /** True or false. */
+        /** Holds or releases the upgrade of the cluster version. The argument is "true" or "false". */
         HOLD_UPGRADE(11);
 
         private final int code;
@@ -67,11 +85,11 @@ final class AdminProtocol {
                     return kind;
                 }
             }
-            throw new IllegalArgumentException("a request of kind " + code);
+            throw new IllegalArgumentException("unknown kind of administrative request: " + code);
         }
     }
 
-    /** A request. */
+    /** An administrative request and its arguments. */
     record Request(Kind kind, List<String> arguments) {
 
         byte[] encode() {
@@ -82,7 +100,11 @@ final class AdminProtocol {
             });
         }
 
-        /** @throws IllegalArgumentException if the bytes are malformed or of another version */
+        /**
+         * Decodes a request.
+         *
+         * @throws IllegalArgumentException if the bytes are malformed or have an unsupported version
+         */
         static Request decode(ByteBuffer buffer) {
             return ByteReader.decodeNext("a request", buffer, in -> {
                 in.expectVersion(VERSION);

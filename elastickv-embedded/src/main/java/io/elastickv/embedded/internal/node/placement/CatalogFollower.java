@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies changes of the catalog to this node's members, routes and preferred leaders, and fires their events. On the
- * node's control thread.
+ * Applies catalog changes to this node's member list, routes and preferred leaders, and fires the corresponding cluster
+ * events. Runs on the node's control thread.
  */
 public final class CatalogFollower implements CatalogMirror.Listener {
 
@@ -55,8 +55,10 @@ public final class CatalogFollower implements CatalogMirror.Listener {
     private long savedRevision;
 
     /**
-     * @param released told once the node, which stores data, is a member no more, and whether it was let go after a
-     *     drain
+     * Creates a follower.
+     *
+     * @param released called when this node, which stores data, has been removed from the cluster. The argument is true
+     *     if the node was removed because it finished draining
      */
     CatalogFollower(NodeContext context, String self, Membership membership, Consumer<Boolean> released) {
         this.self = self;
@@ -69,7 +71,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         this.released = released;
     }
 
-    /** Saves what it hears in this file from now on. */
+    /** Sets the file to which {@link #save} writes the catalog. */
     void saveTo(CatalogFile other) {
         file = other;
     }
@@ -80,13 +82,13 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         prefer(after);
         relieve(after);
         members(before, after);
-        tellOperations(before, after);
+        fireOperationEvents(before, after);
         if (before.revision() > 0) {
             decisions(before, after).forEach(events::fire);
         }
     }
 
-    /** What was decided that is no operation. */
+    /** Returns the events for changes of members and settings. Events for placement operations are not included. */
     static List<ClusterEvent> decisions(CatalogState before, CatalogState after) {
         List<ClusterEvent> decisions = new ArrayList<>();
         for (CatalogNode node : after.nodes().values()) {
@@ -118,7 +120,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         return decisions;
     }
 
-    /** Saves what was heard since the last call, if anything was; to be called every now and then, and at the end. */
+    /** Saves the catalog if it has changed since the last call. Call it periodically and when the node closes. */
     void save(CatalogState state) {
         CatalogFile present = file;
         if (present != null && state.revision() > savedRevision) {
@@ -127,7 +129,10 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         }
     }
 
-    /** Which shard owns what, by the catalog, and where its replicas are, by its group. */
+    /**
+     * Returns the ownership claims of all shards. The slots come from the catalog, and the replica locations come from
+     * each group's configuration.
+     */
     public static List<Claim> claims(CatalogState state, ShardMembers members) {
         List<Claim> claims = new ArrayList<>();
         for (CatalogShard shard : state.shards().values()) {
@@ -145,7 +150,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         hosts.values().forEach(host -> applyTo(host, after));
     }
 
-    /** Reads of relieved keys go to all replicas, from every node. */
+    /** Updates each route's keys under hot-key relief. Every node spreads reads of these keys over all replicas. */
     private void relieve(CatalogState after) {
         for (CatalogShard shard : after.shards().values()) {
             ShardRoute route = router.route(shard.id());
@@ -155,7 +160,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         }
     }
 
-    /** Tells a replica here what the catalog wants of it, unless it has been told. */
+    /** Applies the catalog's settings to a local replica, unless the replica already has this revision. */
     void applyTo(ShardHost host, CatalogState state) {
         if (!host.follows(state.revision())) {
             return;
@@ -184,7 +189,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
             return;
         }
         peers.layout(layout);
-        // By the layout, which after a start may be later than the catalog's copy.
+        // Use the layout, because after a restart it may be newer than this node's copy of the catalog.
         for (Member member : layout.members()) {
             Member known =
                     earlier == null ? null : earlier.member(member.name()).orElse(null);
@@ -193,27 +198,28 @@ public final class CatalogFollower implements CatalogMirror.Listener {
                         "node {}: {} {} {}",
                         self,
                         member.name(),
-                        known == null ? "is a member of the cluster now, at" : "has moved to",
+                        known == null ? "has joined the cluster at" : "has moved to",
                         member.address());
                 channel.learnPeer(member.name(), new PeerAddress(member.host(), member.port()));
             }
         }
         for (CatalogNode node : before.nodes().values()) {
             if (layout.member(node.name()).isEmpty()) {
-                LOG.info("node {}: {} is a member of the cluster no more", self, node.name());
+                LOG.info("node {}: {} has been removed from the cluster", self, node.name());
                 channel.forgetPeer(node.name());
             }
         }
-        // Not by the catalog's revisions: the first that a node hears after a start may be one without it.
+        // Compare layouts rather than catalog revisions, because the first revision that a restarted node receives may
+        // already lack the node.
         Member was = earlier == null ? null : earlier.member(self).orElse(null);
         if (was != null && layout.member(self).isEmpty()) {
             released.accept(after.hasReleased(self, was.since()));
         }
     }
 
-    private void tellOperations(CatalogState before, CatalogState after) {
+    private void fireOperationEvents(CatalogState before, CatalogState after) {
         if (before.revision() == 0) {
-            return; // all of it is old
+            return; // The operations in the first copy of the catalog are not new.
         }
         after.running().forEach((id, operation) -> {
             if (id >= before.nextOperation()) {

@@ -14,14 +14,17 @@ import java.util.List;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the leaders of groups to change them. Thread-safe; blocks for at most a second. */
+/**
+ * Sends the placement driver's requests to the leaders of the groups. Thread-safe. Each request blocks for at most one
+ * second.
+ */
 public final class ClusterActions implements Actions {
 
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
     private static final Answer NO_LEADER = Answer.noLeader("no leader is known");
 
-    /** A node that leads a group answers that at once. */
-    private static final long LOOK_NANOS = 200_000_000L;
+    /** The timeout for probing whether a node leads a group. A leader responds immediately. */
+    private static final long PROBE_NANOS = 200_000_000L;
 
     private final IntFunction<@Nullable ShardRoute> routes;
     private final ControlProtocol control;
@@ -29,8 +32,10 @@ public final class ClusterActions implements Actions {
     private final Waiting waiting;
 
     /**
-     * @param routes what is known of who leads a group
-     * @param replicas the nodes that may lead a group and can be reached
+     * Creates an instance.
+     *
+     * @param routes returns a group's route, which names the last known leader
+     * @param replicas returns the reachable nodes that could lead a group
      */
     public ClusterActions(
             IntFunction<@Nullable ShardRoute> routes,
@@ -48,8 +53,9 @@ public final class ClusterActions implements Actions {
     }
 
     /**
-     * Who leads a group. The router forgets a shard as soon as it owns nothing, but one that was merged away still has
-     * to be asked whether it was, and to give what it has.
+     * Returns the leader of a group, or null if it is unknown. The router forgets a shard as soon as the shard owns no
+     * slots. The driver must still reach such a shard to confirm the merge and to have its last slots sent, so this
+     * method then probes the shard's replicas.
      */
     private @Nullable String leader(int shard) {
         ShardRoute route = routes.apply(shard);
@@ -57,7 +63,7 @@ public final class ClusterActions implements Actions {
             return route.leader();
         }
         for (String node : replicas.apply(shard)) {
-            if (control.replication(node, shard, waiting.nanos() + LOOK_NANOS) != null) {
+            if (control.replication(node, shard, waiting.nanos() + PROBE_NANOS) != null) {
                 return node;
             }
         }
@@ -84,7 +90,7 @@ public final class ClusterActions implements Actions {
             return Answer.noLeader("node " + leader + " does not answer");
         }
         return changed.state() == Answer.State.NO_LEADER
-                ? Answer.noLeader("node " + leader + " does not lead it any more")
+                ? Answer.noLeader("node " + leader + " is no longer the leader")
                 : changed;
     }
 
@@ -95,14 +101,14 @@ public final class ClusterActions implements Actions {
             return NO_LEADER;
         }
         if (leader.equals(node)) {
-            // What is known here may be of long ago: who leads can confirm it, with a majority.
+            // The local route may be outdated. A linearizable read proves that a majority still follows the node.
             return control.ownership(leader, shard, deadline()) != null
                     ? Answer.DONE
-                    : Answer.noLeader("node " + node + " does not answer as its leader");
+                    : Answer.noLeader("node " + node + " has not confirmed that it is the leader");
         }
         return control.transfer(leader, shard, node, deadline())
-                ? Answer.later("node " + leader + " hands it over")
-                : Answer.noLeader("node " + leader + " does not answer as its leader");
+                ? Answer.later("node " + leader + " is transferring the leadership")
+                : Answer.noLeader("node " + leader + " did not start the leadership transfer");
     }
 
     @Override
@@ -149,23 +155,24 @@ public final class ClusterActions implements Actions {
     @Override
     public Answer give(int shard, long expectedEpoch, long epoch, SlotRange piece, int to) {
         String leader = leader(shard);
-        String taking = leader(to);
+        String targetLeader = leader(to);
         OwnershipProtocol.Give request = new OwnershipProtocol.Give(
-                shard, expectedEpoch, epoch, piece.first(), piece.last(), to, taking == null ? "" : taking);
+                shard, expectedEpoch, epoch, piece.first(), piece.last(), to, targetLeader == null ? "" : targetLeader);
         return leader == null ? NO_LEADER : answer(leader, control.give(leader, request, deadline()));
     }
 
     @Override
     public Answer absorb(int shard, int from, long epoch, SlotRange piece) {
         String leader = leader(from);
-        String taking = leader(shard);
-        return leader == null || taking == null
+        String targetLeader = leader(shard);
+        return leader == null || targetLeader == null
                 ? NO_LEADER
                 : answer(
                         leader,
                         control.absorb(
                                 leader,
-                                new OwnershipProtocol.Absorb(from, shard, epoch, piece.first(), piece.last(), taking),
+                                new OwnershipProtocol.Absorb(
+                                        from, shard, epoch, piece.first(), piece.last(), targetLeader),
                                 deadline()));
     }
 

@@ -27,7 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The driver's observations, taken from gossip and load reports. Thread-safe. */
+/** Provides the placement driver's observations, which come from gossip and load reports. Thread-safe. */
 final class ClusterObservations implements Observations {
 
     private final String self;
@@ -78,7 +78,8 @@ final class ClusterObservations implements Observations {
     }
 
     /**
-     * One for each node: where a directory was lost there may be two, of which the one in the present directory counts.
+     * Adds a member's replica, keeping one replica per node. A node that lost its data directory may have two members,
+     * and the member in the current directory takes precedence.
      */
     private void add(int group, Map<String, ReplicaState> byNode, String member, boolean voter) {
         String node = MemberId.node(member);
@@ -90,7 +91,7 @@ final class ClusterObservations implements Observations {
         byNode.put(node, new ReplicaState(node, voter, !lost && reports.caughtUp(node, group, voter)));
     }
 
-    /** The nodes of a group's voters that can be reached, this one first. */
+    /** Returns the reachable nodes that host a voter of the group, starting with this node. */
     List<String> reachableReplicas(int group) {
         Configuration known = membership.members().of(group);
         return known == null
@@ -113,13 +114,15 @@ final class ClusterObservations implements Observations {
         if (layout != null) {
             for (Member member : layout.members()) {
                 String name = member.name();
-                String said = name.equals(self) ? zone : peers.zone(name);
+                String reportedZone = name.equals(self) ? zone : peers.zone(name);
                 nodes.put(
                         name,
                         new ObservedNode(
-                                peers.isUp(name) && said != null, // or it would be taken for one in no zone
+                                // A node counts as up only once its zone is known. Otherwise it would appear to be in
+                                // no zone.
+                                peers.isUp(name) && reportedZone != null,
                                 peers.sinceMillis(name),
-                                said == null ? "" : said,
+                                reportedZone == null ? "" : reportedZone,
                                 router.fullNodes().contains(name) ? 0 : reports.freeBytes(name),
                                 movedTo(member)));
             }
@@ -136,7 +139,7 @@ final class ClusterObservations implements Observations {
 
     @Override
     public int versionOf(Set<String> nodes) {
-        // Connected nodes without storage count as well: they would be refused afterwards.
+        // Connected storage-less nodes count too, because they would be refused after the version is raised.
         Map<String, Integer> versions = peers.versions(maxVersion);
         return versions.keySet().containsAll(nodes) ? Collections.min(versions.values()) : ClusterVersion.FIRST;
     }

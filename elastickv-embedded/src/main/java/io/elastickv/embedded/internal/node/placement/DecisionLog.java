@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.placement.driver.EventSink;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes what the placement's driver decides to the log of the node that it runs on. */
+/** Writes the placement driver's decisions to the log of the node on which the driver runs. */
 final class DecisionLog implements EventSink {
 
     private static final Logger LOG = LoggerFactory.getLogger("io.elastickv.placement");
@@ -20,7 +20,7 @@ final class DecisionLog implements EventSink {
     @Override
     public void began(CatalogOperation operation) {
         LOG.info(
-                "node {}: operation {} begins: {} ({}: {})",
+                "node {}: operation {} started: {} ({}: {})",
                 self,
                 operation.id(),
                 operation.operation().description(),
@@ -31,7 +31,7 @@ final class DecisionLog implements EventSink {
     @Override
     public void ended(PastOperation operation) {
         LOG.info(
-                "node {}: operation {} is {} after {} ms: {}{}",
+                "node {}: operation {} ended as {} after {} ms: {}{}",
                 self,
                 operation.id(),
                 operation.outcome(),

@@ -38,13 +38,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the placement's driver while this node leads the catalog, and answers what is asked of it, on one thread of its
- * own. Thread-safe.
+ * Runs the placement driver while this node leads the catalog, and handles administrative requests. Both run on one
+ * dedicated thread. Thread-safe.
  */
 final class DriverHost implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DriverHost.class);
-    private static final long ROUND_MILLIS = 200;
+    private static final long PASS_MILLIS = 200;
     private static final long SCALING_MILLIS = 1_000;
     private static final long LATE_NANOS = 3_000_000_000L;
 
@@ -54,7 +54,7 @@ final class DriverHost implements AutoCloseable {
     private final PlacementDriver driver;
     private final CatalogMirror mirror;
     private final Reports reports;
-    private final Runnable tellOthers;
+    private final Runnable notifyPeers;
     private final SteadyClock clock;
     private final ScheduledExecutorService thread;
     private final @Nullable ScalingRunner scaling;
@@ -63,12 +63,12 @@ final class DriverHost implements AutoCloseable {
     private long scaledMillis;
 
     /**
-     * Does nothing yet.
+     * Creates the host. The driver does not run before {@link #start} is called.
      *
-     * @param clock in milliseconds since 1970
-     * @param observations what the driver sees
-     * @param scaling decides about nodes; null if nobody does
-     * @param tellOthers tells the other nodes that there is a later revision
+     * @param clock supplies the time in milliseconds since the epoch
+     * @param observations the driver's view of the cluster
+     * @param scaling decides when to add or drain nodes, or null if autoscaling is not configured
+     * @param notifyPeers notifies the other nodes of a new catalog revision
      */
     DriverHost(
             NodeContext context,
@@ -79,7 +79,7 @@ final class DriverHost implements AutoCloseable {
             CatalogMirror mirror,
             Reports reports,
             ScheduledExecutorService thread,
-            Runnable tellOthers) {
+            Runnable notifyPeers) {
         NodeConfig config = context.config();
         this.self = config.name();
         this.drives = config.placement().driving().on();
@@ -91,17 +91,17 @@ final class DriverHost implements AutoCloseable {
         this.mirror = mirror;
         this.reports = reports;
         this.thread = thread;
-        this.tellOthers = tellOthers;
+        this.notifyPeers = notifyPeers;
         context.channel().rpc().register(AdminProtocol.METHOD_ADMIN, (from, payload, responder) -> {
             CompletableFuture<Void> unused = answer(AdminProtocol.Request.decode(payload))
                     .thenAccept(answer -> responder.reply(AdminProtocol.encode(answer)));
         });
     }
 
-    /** Begins; once. */
+    /** Starts the periodic planning passes. Call it only once. */
     void start() {
         ScheduledFuture<?> unused =
-                thread.scheduleWithFixedDelay(this::round, ROUND_MILLIS, ROUND_MILLIS, TimeUnit.MILLISECONDS);
+                thread.scheduleWithFixedDelay(this::runPass, PASS_MILLIS, PASS_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private boolean leads() {
@@ -115,13 +115,13 @@ final class DriverHost implements AutoCloseable {
                 scaling.forget();
             }
             if (leads) {
-                LOG.debug("node {} drives the placement from now on", self);
+                LOG.debug("node {} leads the catalog and now runs the placement driver", self);
             }
         }
         return leads;
     }
 
-    private void round() {
+    private void runPass() {
         try {
             if (!leads()) {
                 return;
@@ -134,14 +134,17 @@ final class DriverHost implements AutoCloseable {
                 scale();
             }
         } catch (CatalogException e) {
-            LOG.debug("node {}: a round of the placement was not finished: {}", self, e.getMessage());
+            LOG.debug("node {}: a planning pass of the placement driver did not finish: {}", self, e.getMessage());
         } catch (RuntimeException | Error e) {
-            LOG.error("node {}: a round of the placement failed; it begins anew", self, e);
+            LOG.error(
+                    "node {}: a planning pass failed; the placement driver reloads the catalog and tries again",
+                    self,
+                    e);
             driver.forget();
         }
     }
 
-    /** Asks for nodes, or lets some drain, if that is wanted. */
+    /** Requests new nodes or drains existing nodes if the scaling policy calls for it. */
     private void scale() throws CatalogException {
         long now = clock.getAsLong();
         if (scaling == null || now - scaledMillis < SCALING_MILLIS) {
@@ -158,22 +161,25 @@ final class DriverHost implements AutoCloseable {
         publish();
     }
 
-    /** Tells of what is durable; a driver that is unsure has forgotten it. */
+    /**
+     * Publishes the driver's catalog state. That state is always committed, because the driver discards it when the
+     * outcome of a commit is unknown.
+     */
     private void publish() {
         CatalogState state = driver.state();
         if (state.revision() > 0 && mirror.adopt(state)) {
-            tellOthers.run();
+            notifyPeers.run();
         }
     }
 
-    /** Answers a request; the answer comes later. */
+    /** Handles a request asynchronously on the driver's thread. */
     CompletableFuture<Answer> answer(AdminProtocol.Request request) {
         CompletableFuture<Answer> future = new CompletableFuture<>();
         long lateNanos = System.nanoTime() + LATE_NANOS;
         try {
             thread.execute(() -> {
                 if (System.nanoTime() - lateNanos > 0) {
-                    future.complete(Answer.later("the driver is busy"));
+                    future.complete(Answer.later("the placement driver is busy"));
                     return;
                 }
                 future.complete(carryOut(request));
@@ -223,7 +229,7 @@ final class DriverHost implements AutoCloseable {
         return switch (request.kind()) {
             case JOIN -> {
                 PeerAddress address = PeerAddress.parse(given.get(2));
-                // Nodes of the first released version do not say theirs.
+                // Nodes of the first release do not send their version.
                 int version = given.size() > 4 ? number(given.get(4)) : ClusterVersion.FIRST;
                 yield new Request.Join(
                         given.get(0),
@@ -243,7 +249,7 @@ final class DriverHost implements AutoCloseable {
             case MERGE -> new Request.Merge(number(given.get(0)), number(given.get(1)));
             case MOVE -> new Request.Move(number(given.get(0)), given.get(1), given.get(2));
             case TRANSFER -> new Request.Transfer(number(given.get(0)), given.get(1));
-            case PLAN, LOADS -> throw new IllegalArgumentException(request.kind() + " changes nothing");
+            case PLAN, LOADS -> throw new IllegalArgumentException(request.kind() + " is a read-only request");
         };
     }
 
@@ -255,7 +261,8 @@ final class DriverHost implements AutoCloseable {
         DryRun run = driver.plan(clock.getAsLong());
         List<Plan.Step> steps = new ArrayList<>(run.catalog().operations());
         steps.addAll(run.shards().operations());
-        // Of the catalog's own group what matters: why it lacks a replica, or keeps a node from leaving.
+        // For the catalog's own group, report only skipped repairs. They explain why the group lacks a replica or keeps
+        // a node from leaving.
         Stream<Plan.NotDone> notDone = Stream.concat(
                 run.catalog().notDone().stream().filter(not -> not.rule().isRepair()), run.shards().notDone().stream());
         return new PlanInfo(
@@ -276,7 +283,9 @@ final class DriverHost implements AutoCloseable {
         thread.shutdownNow();
         try {
             if (!thread.awaitTermination(2, TimeUnit.SECONDS)) {
-                LOG.warn("node {}: the driver of the placement does not end", self);
+                LOG.warn(
+                        "node {}: the placement driver did not stop within 2 seconds; the node continues closing",
+                        self);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -32,21 +32,22 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalog as keys of its group. A change is one atomic batch, which takes effect only if the record of the revision
- * still is what it was when the change was made up. Blocks; for the driver's thread.
+ * Stores the catalog as keys in the catalog's Raft group. Each change is one atomic batch, which takes effect only if
+ * the revision record has not changed since the change was computed. The methods block and are called on the placement
+ * driver's thread.
  */
 public final class GroupCatalogStore implements CatalogStore {
 
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
     private static final int MAX_RECORDS = 4_000_000;
 
-    /** The way to the catalog's group: each call ends by its deadline. */
+    /** Provides access to the catalog's group. Every operation completes by its deadline. */
     public interface Group {
 
-        /** Has a command applied, once. */
+        /** Submits a command, which is applied at most once. */
         void write(Command command, long deadlineNanos, Completion<CommandResult> completion);
 
-        /** Asks with all that was acknowledged before. */
+        /** Runs a linearizable query. */
         void read(Query query, long deadlineNanos, Completion<QueryResult> completion);
     }
 
@@ -58,7 +59,7 @@ public final class GroupCatalogStore implements CatalogStore {
         this.waiting = waiting;
     }
 
-    /** The group by way of a node's router. */
+    /** Returns a {@link Group} that sends its operations through the node's router. */
     static Group by(Router router) {
         return new Group() {
             @Override
@@ -96,7 +97,8 @@ public final class GroupCatalogStore implements CatalogStore {
             if (before == null && after == null) {
                 return CatalogState.EMPTY;
             }
-            // Two reads cannot see one moment, but every change writes this record.
+            // Separate reads do not form a consistent snapshot. However, every change writes the revision record, so an
+            // unchanged record proves that nothing changed in between.
             if (before != null && after != null && before.version() == after.version()) {
                 return state(found.keys(), values.values());
             }
@@ -149,11 +151,13 @@ public final class GroupCatalogStore implements CatalogStore {
         CommandResult result = await(future, deadlineNanos);
         if (!(result instanceof CommandResult.BatchDone done)) {
             throw new CatalogException(
-                    CatalogException.Kind.UNAVAILABLE, "a change of the catalog was answered with " + result);
+                    CatalogException.Kind.UNAVAILABLE,
+                    "a change of the catalog returned an unexpected result: " + result);
         }
         if (!done.applied()) {
             throw new CatalogException(
-                    CatalogException.Kind.CONFLICT, "the catalog is at another revision than " + known.revision());
+                    CatalogException.Kind.CONFLICT,
+                    "the catalog has been changed concurrently and is no longer at revision " + known.revision());
         }
         return next;
     }
@@ -164,7 +168,8 @@ public final class GroupCatalogStore implements CatalogStore {
         QueryResult result = await(future, deadlineNanos);
         if (!type.isInstance(result)) {
             throw new CatalogException(
-                    CatalogException.Kind.UNAVAILABLE, "a query of the catalog was answered with " + result);
+                    CatalogException.Kind.UNAVAILABLE,
+                    "a query of the catalog returned an unexpected result: " + result);
         }
         return type.cast(result);
     }
@@ -185,11 +190,12 @@ public final class GroupCatalogStore implements CatalogStore {
 
     private <T> T await(CompletableFuture<T> future, long deadlineNanos) throws CatalogException {
         try {
-            // The router ends every operation by its deadline.
+            // The router completes every operation by its deadline, so the extra time is only a safeguard.
             return waiting.get(future, deadlineNanos - waiting.nanos() + TIMEOUT_NANOS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new CatalogException(CatalogException.Kind.UNKNOWN, "interrupted");
+            throw new CatalogException(
+                    CatalogException.Kind.UNKNOWN, "the thread was interrupted while waiting for the catalog");
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
             String why = cause == null ? e.toString() : String.valueOf(cause.getMessage());
@@ -197,7 +203,7 @@ public final class GroupCatalogStore implements CatalogStore {
                     ? new CatalogException(CatalogException.Kind.UNKNOWN, why)
                     : new CatalogException(CatalogException.Kind.UNAVAILABLE, why);
         } catch (TimeoutException e) {
-            throw new CatalogException(CatalogException.Kind.UNKNOWN, "no answer");
+            throw new CatalogException(CatalogException.Kind.UNKNOWN, "the catalog did not answer in time");
         }
     }
 }

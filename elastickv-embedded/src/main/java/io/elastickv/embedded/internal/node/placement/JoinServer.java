@@ -35,9 +35,10 @@ final class JoinServer {
         this.blocking = blocking;
     }
 
-    /** Answers a node that wants to be let in; at once, the answer comes later. */
+    /** Handles a join request. Returns immediately, and passes the response to {@code answer} later. */
     void answer(Join join, Consumer<Answer> answer) {
-        // A member that lost its directory is taken for itself, as when it comes back with the seeds.
+        // A member that has lost its data directory is recognized as that member, just as if it had restarted with the
+        // seeds.
         ClusterLayout known = membership.layout();
         Member former = known == null || !join.discovers() || !membership.isGone(join.name())
                 ? null
@@ -62,13 +63,13 @@ final class JoinServer {
         }
         Member member = known.member(join.name()).orElse(null);
         if (member != null && !join.discovers() && !member.isAt(join.address())) {
-            return Answer.refused("there is a member named " + join.name() + " at " + member.address()
-                    + ": give this node another name, or drain that one first");
+            return Answer.refused("the cluster already has a member named " + join.name() + " at " + member.address()
+                    + ". Give this node another name, or drain the existing member first");
         }
         if (member != null) {
             return Answer.later("the cluster knows node " + join.name()
-                    + " with another data directory, and has not noticed yet that"
-                    + " it is gone; if that one runs, give this node another name");
+                    + " with another data directory, and has not yet noticed that the old node"
+                    + " is gone. If the old node is still running, give this node another name");
         }
         Request request = new Request(
                 Kind.JOIN,
@@ -81,7 +82,7 @@ final class JoinServer {
                         Boolean.toString(join.discovers())));
         Answer answer = admin.attempt(request, System.nanoTime() + TIMEOUT_NANOS);
         if (answer == null) {
-            return Answer.later("the catalog has no leader that answers");
+            return Answer.later("the catalog's leader is unknown or does not answer");
         }
         return switch (answer.state()) {
             case DONE -> joined(known, answer);

@@ -30,8 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's part in the placement: its copy of the catalog and what follows it, the reports of loads, the driver for
- * the time that the node leads the catalog, and the answers to those who join or administer. Thread-safe.
+ * Assembles a node's placement components: the local copy of the catalog and its listeners, the load reports, the
+ * placement driver, and the handlers for join and administrative requests. The driver is active only while this node
+ * leads the catalog. Thread-safe.
  */
 public final class NodePlacement implements AutoCloseable {
 
@@ -41,7 +42,7 @@ public final class NodePlacement implements AutoCloseable {
     private static final long FOLLOW_MILLIS = 200;
 
     private final String self;
-    private final Runnable comeBack;
+    private final Runnable rejoin;
     private final @Nullable NodeDirectory directory;
     private final Map<Integer, ShardHost> shards;
     private final CatalogMirror catalog;
@@ -51,13 +52,13 @@ public final class NodePlacement implements AutoCloseable {
     private final PlacementView view;
 
     /**
-     * Registers what it answers; nothing runs yet.
+     * Creates the components and registers their RPC handlers. No periodic task is started yet.
      *
-     * @param clock by which the placement goes
-     * @param control what is asked of the leaders of shards
-     * @param callbacks calls the application's scaling policy and its provisioner
-     * @param tellOthers tells the other nodes which revision of the catalog is known here
-     * @param comeBack called once the cluster has given the node up, which is here
+     * @param clock the clock for placement decisions
+     * @param control sends requests to the leaders of shards
+     * @param callbacks runs the application's scaling policy and provisioner
+     * @param notifyPeers notifies the other nodes of the catalog revision that this node has
+     * @param rejoin called when the cluster has removed this node as dead although the node is running
      */
     public NodePlacement(
             NodeContext context,
@@ -66,14 +67,14 @@ public final class NodePlacement implements AutoCloseable {
             Membership membership,
             ControlProtocol control,
             Executor callbacks,
-            Runnable tellOthers,
-            Runnable comeBack) {
+            Runnable notifyPeers,
+            Runnable rejoin) {
         NodeConfig config = context.config();
         ClusterChannel channel = context.channel();
         Router router = context.router();
         ClusterVersion version = context.version();
         NodeThreads threads = context.threads();
-        this.comeBack = comeBack;
+        this.rejoin = rejoin;
         this.self = config.name();
         this.directory = context.directory();
         this.shards = context.hosts();
@@ -121,7 +122,7 @@ public final class NodePlacement implements AutoCloseable {
                 catalog,
                 reports,
                 threads.placement(),
-                () -> threads.control(tellOthers));
+                () -> threads.control(notifyPeers));
         AdminClient admin = new AdminClient(self, router, channel.rpc(), driver::answer);
         this.view = new PlacementView(admin, catalog::followed, clock);
         JoinServer joins = new JoinServer(admin, catalog, membership, threads.callbacks());
@@ -133,7 +134,7 @@ public final class NodePlacement implements AutoCloseable {
                                 answer -> responder.reply(JoinProtocol.encode(answer))));
     }
 
-    /** Begins with what is done every now and then, on the node's control thread. */
+    /** Schedules the periodic tasks on the node's control thread. */
     public void begin(NodeThreads threads) {
         threads.every(REPORT_MILLIS, reports::report);
         threads.every(SAVE_MILLIS, this::save);
@@ -141,7 +142,10 @@ public final class NodePlacement implements AutoCloseable {
                 FOLLOW_MILLIS, () -> shards.values().forEach(host -> follower.applyTo(host, catalog.state())));
     }
 
-    /** The catalog as far as it is known before others are heard; saved in the node's directory from now on. */
+    /**
+     * Returns the newest catalog state that is available without contacting other nodes. Also arranges for later
+     * revisions to be saved in the node's data directory.
+     */
     public CatalogState atTheStart(ClusterLayout formed) {
         CatalogState known = CatalogState.initial(formed);
         if (directory != null) {
@@ -155,19 +159,19 @@ public final class NodePlacement implements AutoCloseable {
         return known;
     }
 
-    /** Tells a new replica here what the catalog wants of it. */
+    /** Applies the catalog's settings to a new local replica. */
     public void applyTo(ShardHost host, CatalogState known) {
         follower.applyTo(host, known);
     }
 
-    /** The node takes part from now on, and knows this of the catalog. */
+    /** Starts following the catalog from the state {@code known}, and starts the driver's thread. */
     public void open(CatalogState known) {
         catalog.adopt(known);
         catalog.onChange(follower);
         driver.start();
     }
 
-    /** Keeps what was heard of the catalog. */
+    /** Saves this node's copy of the catalog to disk. */
     public void save() {
         follower.save(catalog.state());
     }
@@ -176,22 +180,25 @@ public final class NodePlacement implements AutoCloseable {
         return catalog;
     }
 
-    /** The placement as applications see it. */
+    /** Returns the application's view of the placement. */
     public PlacementView view() {
         return view;
     }
 
-    /** The node is a member no more: it only brings operations to the members. */
+    /** Handles this node's removal from the cluster. A removed node only forwards requests to the members. */
     private void released(boolean afterDrain) {
         if (afterDrain) {
-            LOG.info("node {} has left the cluster, it can be closed; its data directory is of no use any more", self);
+            LOG.info("node {} has left the cluster and can be closed. Its data directory is no longer needed", self);
         } else {
-            LOG.warn("node {} was away for so long that its replicas are elsewhere now; it joins again", self);
-            comeBack.run();
+            LOG.warn(
+                    "node {} was unreachable for so long that the cluster removed it and moved its replicas to"
+                            + " other nodes. The node is joining the cluster again",
+                    self);
+            rejoin.run();
         }
     }
 
-    /** Ends the driver. */
+    /** Stops the placement driver. */
     @Override
     public void close() {
         driver.close();

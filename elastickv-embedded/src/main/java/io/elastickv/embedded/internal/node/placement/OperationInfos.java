@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** The catalog's operations as applications see them. */
+/** Converts the catalog's operations to the types of the public API. */
 final class OperationInfos {
 
     private OperationInfos() {}
 
-    /** The running ones and those that ended, by number. */
+    /** Returns the running and the finished operations, sorted by ID. */
     static List<OperationInfo> of(CatalogState state) {
         List<OperationInfo> all = new ArrayList<>();
         state.past().forEach(past -> all.add(of(past)));
@@ -46,7 +46,7 @@ final class OperationInfos {
                 Outcome.RUNNING);
     }
 
-    /** As it was when it had just begun. */
+    /** Describes a finished operation as it was when it started. */
     static OperationInfo begun(PastOperation past) {
         return of(past, "", Optional.empty(), Outcome.RUNNING);
     }

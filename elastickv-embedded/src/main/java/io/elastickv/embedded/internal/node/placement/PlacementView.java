@@ -33,13 +33,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The placement as applications see and change it: what is known is read from this node's copy of the catalog, what is
- * asked for goes to the node that leads the catalog. Thread-safe; methods with a timeout block.
+ * Implements the placement part of the public API. Queries read this node's copy of the catalog. Changes, plans and
+ * load reports are requested from the catalog's leader. Thread-safe; methods with a timeout block.
  */
 public final class PlacementView {
 
     private static final int MAX_REPLICAS = 7;
-    /** For how long a call that is over already may look for the reason. */
+    private static final String NOT_RECEIVED = "the setting was changed, but the change has not reached this node yet";
+    /** The extra time that a request may spend after its timeout to find out why it did not finish. */
     private static final Duration EXPLANATION = Duration.ofSeconds(1);
 
     private final AdminClient admin;
@@ -65,7 +66,7 @@ public final class PlacementView {
         return admin.ask(kind, List.of(arguments).stream().map(String::valueOf).toList(), deadlineNanos);
     }
 
-    /** Waits until this node's copy of the catalog shows what {@code found} looks for. */
+    /** Waits until {@code found} returns a result for this node's copy of the catalog. */
     private <T> T await(long deadlineNanos, Found<T> found, Supplier<String> missing) {
         while (true) {
             T seen = found.look(catalog.get());
@@ -73,7 +74,7 @@ public final class PlacementView {
                 return seen;
             }
             if (System.nanoTime() - deadlineNanos >= 0) {
-                throw new UnavailableException("not complete in time: " + missing.get());
+                throw new UnavailableException("the request did not complete in time: " + missing.get());
             }
             try {
                 TimeUnit.MILLISECONDS.sleep(5);
@@ -93,12 +94,13 @@ public final class PlacementView {
                         .orElse(null),
                 () -> operations().stream()
                         .filter(operation -> operation.id() == id)
-                        .map(operation -> "operation " + id + ", " + operation.what() + ", is at " + operation.note())
+                        .map(operation ->
+                                "operation " + id + ", " + operation.what() + ", is still in phase " + operation.note())
                         .findFirst()
-                        .orElse("operation " + id + " is not known here yet"));
+                        .orElse("operation " + id + " has not reached this node's copy of the catalog yet"));
         if (ended.outcome() != PastOperation.Outcome.DONE) {
             throw new UnavailableException("operation " + id + ", "
-                    + ended.operation().description() + ", is " + ended.outcome() + ": " + ended.why());
+                    + ended.operation().description() + ", ended as " + ended.outcome() + ": " + ended.why());
         }
     }
 
@@ -106,21 +108,21 @@ public final class PlacementView {
         return Long.parseLong(answer.text());
     }
 
-    private LoadTable book(Duration timeout) {
+    private LoadTable loadTable(Duration timeout) {
         return LoadTable.decode(ask(Kind.LOADS, deadline(timeout)).body().toByteArray(), wallMillis.getAsLong());
     }
 
     public ClusterLoads loads(Duration timeout) {
-        LoadTable book = book(timeout);
+        LoadTable table = loadTable(timeout);
         long now = wallMillis.getAsLong();
-        return LoadInfos.of(book, catalog.get(), now, Instant.ofEpochMilli(now));
+        return LoadInfos.of(table, catalog.get(), now, Instant.ofEpochMilli(now));
     }
 
     public double[] slotLoads(Duration timeout) {
-        return book(timeout).slotLoads(wallMillis.getAsLong());
+        return loadTable(timeout).slotLoads(wallMillis.getAsLong());
     }
 
-    /** With what the catalog says of them: zone and lifecycle. */
+    /** Returns the given nodes with their zone and lifecycle filled in from the catalog. */
     public List<NodeInfo> describe(List<NodeInfo> nodes) {
         CatalogState state = catalog.get();
         return nodes.stream().map(node -> describe(node, state)).toList();
@@ -128,9 +130,9 @@ public final class PlacementView {
 
     static NodeInfo describe(NodeInfo node, CatalogState state) {
         CatalogNode known = state.nodes().get(node.name());
-        // Who the members are is heard of a moment before all else that the same revision says.
-        boolean isNews = known == null && node.member() && state.revision() > 0;
-        if (known == null && !isNews) {
+        // A node learns the member list slightly earlier than the rest of the same catalog revision.
+        boolean isNewMember = known == null && node.member() && state.revision() > 0;
+        if (known == null && !isNewMember) {
             return node;
         }
         return new NodeInfo(
@@ -160,28 +162,25 @@ public final class PlacementView {
     public void setAutomation(Automation automation, Duration timeout) {
         long deadlineNanos = deadline(timeout);
         ask(Kind.AUTOMATION, deadlineNanos, automation.name());
-        await(deadlineNanos, state -> automation() == automation ? true : null, () -> "it is set, but not known here");
+        await(deadlineNanos, state -> automation() == automation ? true : null, () -> NOT_RECEIVED);
     }
 
     public UpgradeStatus upgradeStatus(Peers peers, int ownVersion, Duration timeout) {
-        // A node that has just started takes the cluster for one of the first version.
+        // Wait for the current catalog, because a node that has just started assumes cluster version 1.
         CatalogSettings settings = await(
                 deadline(timeout),
                 state -> state.revision() > 0
                                 && peers.unheard(state.revision()).stream().noneMatch(peers::isUp)
                         ? state.settings()
                         : null,
-                () -> "the catalog is not known here");
+                () -> "this node has not received the current catalog yet");
         return new UpgradeStatus(settings.version(), settings.upgradeHeld(), peers.versions(ownVersion));
     }
 
     public void holdUpgrade(boolean held, Duration timeout) {
         long deadlineNanos = deadline(timeout);
         ask(Kind.HOLD_UPGRADE, deadlineNanos, held);
-        await(
-                deadlineNanos,
-                state -> state.settings().upgradeHeld() == held ? true : null,
-                () -> "it is set, but not known here");
+        await(deadlineNanos, state -> state.settings().upgradeHeld() == held ? true : null, () -> NOT_RECEIVED);
     }
 
     public int replicationFactor() {
@@ -200,23 +199,24 @@ public final class PlacementView {
         await(
                 deadlineNanos,
                 state -> state.settings().replicationFactor() == replicas ? true : null,
-                () -> "it is set, but not known here");
+                () -> NOT_RECEIVED);
     }
 
     public void drain(String node, Duration timeout) {
         long deadlineNanos = deadline(timeout);
-        // What is known here may be older than the node.
+        // Wait for the drain's revision, because the local copy of the catalog may predate the node's joining.
         long revision = ByteBuffer.wrap(
                         ask(Kind.DRAIN, deadlineNanos, node).body().toByteArray())
                 .getLong();
         await(
                 deadlineNanos,
                 state -> (state.revision() >= revision && !state.nodes().containsKey(node)) ? true : null,
-                () -> "node " + node + " still drains, and will go on to; running: "
+                () -> "node " + node
+                        + " is still draining, and the drain continues in the background. Running operations: "
                         + catalog.get().running().values().stream()
                                 .map(running -> running.operation().description())
                                 .toList()
-                        + whatWaits());
+                        + postponedSteps());
     }
 
     public void cancelDrain(String node, Duration timeout) {
@@ -228,11 +228,13 @@ public final class PlacementView {
                     CatalogNode known = state.nodes().get(node);
                     return (known != null && known.lifecycle() != NodeState.Lifecycle.DRAINING) ? true : null;
                 },
-                () -> "node " + node + " stays, but that is not known here");
+                () -> "the drain of node " + node + " was canceled, but the change has not reached this node yet");
     }
 
-    /** What the driver would do and does not; empty if it does not say so soon. */
-    private String whatWaits() {
+    /**
+     * Describes the steps that the driver is postponing. Returns an empty string if the driver does not respond soon.
+     */
+    private String postponedSteps() {
         try {
             return plan(EXPLANATION).notDone().stream()
                     .map(not -> "; " + not.subject() + ": " + not.reason())
@@ -256,7 +258,7 @@ public final class PlacementView {
         long deadlineNanos = deadline(timeout);
         CatalogState known = catalog.get();
         CatalogShard shard = known.shards().get(left);
-        // Asked again, as the answer may be lost, it must mean the same one.
+        // Name the right shard explicitly, so that a retry after a lost response refers to the same pair of shards.
         int right = shard == null
                 ? CatalogOperation.NO_SHARD
                 : known.shards().values().stream()

@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * The bytes of a plan, as the leader of the catalog tells it to whoever asks (texts, and names of constants: u16
- * length, modified UTF-8).
+ * Defines the wire format in which the catalog's leader returns a plan. Texts and the names of constants are encoded as
+ * a u16 length followed by modified UTF-8.
  *
  * <pre>
- * version u8 = 1 | automation | summary | operations u16, each: kind, shard i32 (-1: none), what, rule, reason |
+ * version u8 = 1 | automation | summary | operations u16, each: kind, shard i32 (-1: none), description, rule, reason |
  *         not done u16, each: rule, subject, reason, count i32
  * </pre>
  *
- * A plan is read by people: of very many lines only the first ones are told, and very long texts are cut.
+ * <p>A plan is meant for human readers, so very long lists and texts are truncated.
  */
 final class PlanMessages {
 
@@ -58,7 +58,11 @@ final class PlanMessages {
         out.putText(text.length() > MAX_TEXT ? text.substring(0, MAX_TEXT) + "..." : text);
     }
 
-    /** @throws IllegalArgumentException if the bytes are malformed or of another version */
+    /**
+     * Decodes a plan.
+     *
+     * @throws IllegalArgumentException if the bytes are malformed or have an unsupported version
+     */
     static PlanInfo decode(byte[] bytes) {
         return ByteReader.decode("a plan", bytes, in -> {
             in.expectVersion(VERSION);

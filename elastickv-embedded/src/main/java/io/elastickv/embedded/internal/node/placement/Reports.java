@@ -29,10 +29,10 @@ final class Reports {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reports.class);
 
-    /** RPC method: a report; the answer is empty. */
+    /** The RPC method that delivers a load report. The response is empty. */
     static final int METHOD_REPORT = 27;
 
-    /** RPC method: a {@link MemoryReport}; the answer is empty. */
+    /** The RPC method that delivers a {@link MemoryReport}. The response is empty. */
     static final int METHOD_MEMORY = 28;
 
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
@@ -44,10 +44,10 @@ final class Reports {
     private final LongSupplier wallMillis;
     private final @Nullable LoadReporter reporter;
     private final @Nullable MemoryReservations reservations;
-    private final LoadTable book;
+    private final LoadTable loadTable;
     private final MemoryTable memory = new MemoryTable();
 
-    /** {@code reporter} and {@code reservations} are null if the node stores nothing. */
+    /** Creates an instance. {@code reporter} and {@code reservations} are null if the node is storage-less. */
     Reports(
             String self,
             Router router,
@@ -55,14 +55,14 @@ final class Reports {
             LongSupplier wallMillis,
             @Nullable LoadReporter reporter,
             @Nullable MemoryReservations reservations,
-            LoadTable book) {
+            LoadTable loadTable) {
         this.self = self;
         this.router = router;
         this.rpc = rpc;
         this.wallMillis = wallMillis;
         this.reporter = reporter;
         this.reservations = reservations;
-        this.book = book;
+        this.loadTable = loadTable;
         rpc.register(METHOD_MEMORY, (from, payload, responder) -> {
             try {
                 memory.put(from, MemoryReport.decode(payload), wallMillis.getAsLong());
@@ -75,15 +75,15 @@ final class Reports {
             byte[] bytes = new byte[payload.remaining()];
             payload.get(bytes);
             try {
-                book.heard(LoadReportCodec.decode(bytes), wallMillis.getAsLong());
+                loadTable.heard(LoadReportCodec.decode(bytes), wallMillis.getAsLong());
             } catch (IllegalArgumentException e) {
-                LOG.warn("node {}: the report of node {} cannot be read: {}", self, from, e.getMessage());
+                LOG.warn("node {}: the load report of node {} cannot be read: {}", self, from, e.getMessage());
             }
             responder.reply(NOTHING);
         });
     }
 
-    /** A source of what the replicas of a node have to do. */
+    /** Returns the load meters of a node's replicas, except for the catalog's replica. */
     static List<LoadReporter.Metered> metered(Map<Integer, ShardHost> hosts) {
         return hosts.values().stream()
                 .filter(host -> host.group().groupId() != Catalog.GROUP)
@@ -91,7 +91,7 @@ final class Reports {
                 .toList();
     }
 
-    /** Tells whoever leads the catalog; to be called once a second. */
+    /** Sends this node's reports to the catalog's leader. Call it once per second. */
     void report() {
         ShardRoute route = router.route(Catalog.GROUP);
         String leader = route == null ? null : route.leader();
@@ -102,7 +102,7 @@ final class Reports {
         MemoryReport memoryReport = reservations.report();
         if (leader.equals(self)) {
             memory.put(self, memoryReport, wallMillis.getAsLong());
-            book.heard(report, wallMillis.getAsLong());
+            loadTable.heard(report, wallMillis.getAsLong());
             return;
         }
         send(leader, METHOD_MEMORY, memoryReport.encode());
@@ -113,52 +113,59 @@ final class Reports {
         rpc.call(leader, method, report, TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
-                // It has it.
+                // The leader has received the report.
             }
 
             @Override
             public void failure(RpcFailure failure) {
-                // The next one comes soon.
+                // No retry is needed, because the next report follows soon.
             }
         });
     }
 
-    /** Forgets what was reported: while this node did not lead the catalog others were told. */
+    /**
+     * Discards the collected load reports. They are outdated because reports went to another node while that node led
+     * the catalog.
+     */
     void forget() {
-        book.clear();
+        loadTable.clear();
     }
 
-    /** What was reported, for others. */
+    /** Encodes the collected load reports for another node. */
     byte[] encode() {
-        return book.encode(wallMillis.getAsLong());
+        return loadTable.encode(wallMillis.getAsLong());
     }
 
-    /** What a new replica of a shard has to fetch, in bytes. */
+    /** Returns the number of bytes that a new replica has to fetch, by shard. */
     Map<Integer, Long> sizes() {
-        return book.sizes(wallMillis.getAsLong());
+        return loadTable.sizes(wallMillis.getAsLong());
     }
 
     Loads loads() {
         long now = wallMillis.getAsLong();
-        return book.loads(now).with(memory.view(book.shards(now).values(), now));
+        return loadTable.loads(now).with(memory.view(loadTable.shards(now).values(), now));
     }
 
-    /** Operations per second of the nodes that reported a moment ago, by name. */
+    /** Returns the operations per second of each node that has reported recently, by node name. */
     Map<String, Double> opsPerSecond() {
         Map<String, Double> ops = new TreeMap<>();
-        book.nodes(wallMillis.getAsLong())
+        loadTable
+                .nodes(wallMillis.getAsLong())
                 .forEach((name, figures) -> ops.put(name, figures.readsPerSecond() + figures.writesPerSecond()));
         return ops;
     }
 
-    /** How much more a node can store; {@link Long#MAX_VALUE} if it has not said so. */
+    /** Returns how many more bytes a node can store, or {@link Long#MAX_VALUE} if the node has not reported that. */
     long freeBytes(String node) {
-        return book.freeBytes(node, wallMillis.getAsLong());
+        return loadTable.freeBytes(node, wallMillis.getAsLong());
     }
 
-    /** Whether a replica has all but the newest; one that has not reported has, if it votes. */
+    /**
+     * Returns whether a replica lacks at most the newest entries. Without a report, a voter is assumed to have caught
+     * up, and a learner is not.
+     */
     boolean caughtUp(String node, int shard, boolean voter) {
-        Boolean said = book.caughtUp(node, shard, wallMillis.getAsLong());
-        return said == null ? voter : said;
+        Boolean reported = loadTable.caughtUp(node, shard, wallMillis.getAsLong());
+        return reported == null ? voter : reported;
     }
 }

@@ -1,6 +1,6 @@
 /**
- * A node's part in the placement: it follows the catalog, reports its load, and runs the driver while it leads the
- * catalog. Start at {@code NodePlacement}.
+ * Connects a node to the placement subsystem. The node follows the catalog, reports its load, and runs the placement
+ * driver while it leads the catalog. Start reading at {@code NodePlacement}.
  */
 @NullMarked
 package io.elastickv.embedded.internal.node.placement;

@@ -39,8 +39,8 @@ final class StateReadersTest {
             assertThat(texts.add(readers.progressOf("n4", STATE))).isTrue();
         }
         assertThat(readers.progressOf("n4", STATE))
-                .startsWith("it has fetched ")
-                .endsWith(" of " + STATE + " bytes");
+                .startsWith("the replica has fetched ")
+                .endsWith(" of a snapshot of " + STATE + " bytes");
         readers.loads(1);
         assertThat(secondsOfProgress(3_000)).isBetween(500L, 600L);
         readers.follows("n5");
@@ -58,6 +58,6 @@ final class StateReadersTest {
         readers.waits("n4");
         assertThat(secondsOfProgress(3_000)).isBetween(500L, 600L);
         readers.begins(1, "n4", 500, STATE);
-        assertThat(readers.progressOf("n4", STATE)).startsWith("it has fetched 0.0 %");
+        assertThat(readers.progressOf("n4", STATE)).startsWith("the replica has fetched 0.0 %");
     }
 }

@@ -148,7 +148,7 @@ class ChangePlannerTest {
         Configuration learning = formed().withLearner("n4@d.1");
         assertThat(ChangePlanner.add(sight(learning), "n4"))
                 .isEqualTo(new Answer(
-                        false, false, "the replica on node n4 is catching up, it has the log up to entry 17"));
+                        false, false, "the replica on node n4 is catching up and has the log up to entry 17"));
         assertThat(ChangePlanner.add(sight(learning.promoted("n4@d.1")), "n4"))
                 .isEqualTo(new Answer(true, false, "there is a replica on node n4"));
         assertThat(ChangePlanner.add(sight(formed()), "n9"))
@@ -187,7 +187,7 @@ class ChangePlannerTest {
         silent.add("n3@c");
         assertThat(ChangePlanner.remove(sight(formed()), "n2"))
                 .isEqualTo(new Answer(
-                        false, false, "without node n2 only 1 of 2 replicas could vote now, which is no majority"));
+                        false, false, "without node n2, only 1 of 2 replicas could vote now, which is not a majority"));
         assertThat(ChangePlanner.remove(sight(formed()), "n3")).isEqualTo(new Change(new Remove("n3@c")));
     }
 
@@ -196,7 +196,7 @@ class ChangePlannerTest {
         forgetful.add("n3@c");
         assertThat(ChangePlanner.remove(sight(formed()), "n2"))
                 .isEqualTo(new Answer(
-                        false, false, "without node n2 only 1 of 2 replicas could vote now, which is no majority"));
+                        false, false, "without node n2, only 1 of 2 replicas could vote now, which is not a majority"));
         assertThat(ChangePlanner.remove(sight(formed()), "n3")).isEqualTo(new Change(new Remove("n3@c")));
     }
 

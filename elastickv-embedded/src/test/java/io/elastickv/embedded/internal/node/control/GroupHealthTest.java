@@ -37,8 +37,9 @@ class GroupHealthTest {
     void whoWasHeardOnlyBeforeTheQuestionMayBeGone() {
         GroupHealth health = of(3, leader(10), follower("n2", true, 10, 10, 5), follower("n3", true, 10, 10, 101));
         assertThat(health.isWhole()).isFalse();
-        assertThat(health.missing("n3")).isEqualTo("shard 0: 2 of 3 replicas are complete, that on n3 does not answer");
-        assertThat(health.needed("n2")).startsWith("shard 0: without node n2 1 complete replica would be left");
+        assertThat(health.missing("n3"))
+                .isEqualTo("shard 0: 2 of 3 replicas are complete; the replica on n3 does not answer");
+        assertThat(health.needed("n2")).startsWith("shard 0: without node n2, 1 complete replica would be left");
         assertThat(health.needed("n3")).as("it is not missed more than now").isNull();
     }
 
@@ -49,7 +50,7 @@ class GroupHealthTest {
             GroupHealth health =
                     of(3, leader(10), follower("n2", true, 10, 10, 5), follower("n3", true, match, 10, 9_000));
             assertThat(health.missing("n3"))
-                    .isEqualTo("shard 0: 2 of 3 replicas are complete, that on n3 does not answer");
+                    .isEqualTo("shard 0: 2 of 3 replicas are complete; the replica on n3 does not answer");
         }
     }
 
@@ -64,7 +65,8 @@ class GroupHealthTest {
     @Test
     void whoHasAllThatTheLeaderHadWhenItWasFirstAskedIsComplete() {
         GroupHealth health = of(3, leader(10), follower("n2", true, 8, 10, 5), follower("n3", true, 10, 10, 5));
-        assertThat(health.missing("n2")).isEqualTo("shard 0: 2 of 3 replicas are complete, that on n2 catches up");
+        assertThat(health.missing("n2"))
+                .isEqualTo("shard 0: 2 of 3 replicas are complete; the replica on n2 is catching up");
         health.heard(
                 List.of(leader(50), follower("n2", true, 12, 50, 5), follower("n3", true, 49, 50, 5)),
                 ASKING.multipliedBy(2));
@@ -88,7 +90,7 @@ class GroupHealthTest {
             GroupHealth health =
                     of(3, leader(10), follower("n2", true, 10, 10, 5), lost, follower("n3", voter, 10, 10, 5));
             assertThat(health.isWhole()).isFalse();
-            assertThat(health.missing("n3")).startsWith("shard 0: 2 of 3 replicas are complete, that on n3");
+            assertThat(health.missing("n3")).startsWith("shard 0: 2 of 3 replicas are complete; the replica on n3");
             assertThat(health.needed("n2")).isNotNull();
         }
     }
@@ -110,7 +112,7 @@ class GroupHealthTest {
     @Test
     void aReplicaThatIsStillToComeIsMissingOnlyWhereEachNodeIsToHaveOne() {
         assertThat(of(2, leader(10)).missing("n2"))
-                .isEqualTo("shard 0: there is to be a replica on n2, 1 of 2 replicas are complete");
+                .isEqualTo("shard 0: node n2 should have a replica but has none yet; 1 of 2 replicas are complete");
         assertThat(of(3, leader(10), follower("n2", true, 10, 10, 5)).missing("n4"))
                 .isNull();
     }
