@@ -20,10 +20,13 @@ import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMethod;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -31,6 +34,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Determines which fields of a class must survive a round trip through JSON. Fields that the application excludes on
@@ -63,8 +67,13 @@ final class JsonClasses {
      *
      * @param property whether Jackson knows a property of this name
      * @param exact whether the value must be preserved, rather than only its type
+     * @param getter the getter through which Jackson reads the field, if the getter has the type of the field
      */
-    record State(Field field, boolean property, boolean exact) {}
+    record State(
+            Field field,
+            boolean property,
+            boolean exact,
+            @Nullable Method getter) {}
 
     /**
      * The description of a class.
@@ -124,8 +133,14 @@ final class JsonClasses {
         Set<String> ignored = names != null ? names.getIgnored() : Set.of();
         ignored.forEach(name -> excluded.add(stem(name)));
         Set<String> properties = new HashSet<>();
+        Map<String, Method> getters = new HashMap<>();
         for (var property : bean.findProperties()) {
             (ignored.contains(property.getName()) ? excluded : properties).add(stem(property.getInternalName()));
+        }
+        for (AnnotatedMethod method : info.memberMethods()) {
+            if (method.getParameterCount() == 0 && properties.contains(stem(method.getName()))) {
+                getters.put(stem(method.getName()), method.getAnnotated());
+            }
         }
         boolean exactClass = !hasAny(info, ADJUSTING)
                 && !info.hasAnnotation(JsonIncludeProperties.class)
@@ -140,7 +155,13 @@ final class JsonClasses {
             if (!field.trySetAccessible()) {
                 return new Shape(List.of(), true, overridesEquals(type));
             }
-            states.add(new State(field, properties.contains(name), exactClass && !adjusted.contains(name)));
+            Method getter = getters.get(name);
+            boolean usable = getter != null
+                    && getter.getName().startsWith("get")
+                    && getter.getGenericReturnType().equals(field.getGenericType())
+                    && getter.trySetAccessible();
+            states.add(new State(
+                    field, properties.contains(name), exactClass && !adjusted.contains(name), usable ? getter : null));
         }
         return new Shape(List.copyOf(states), false, overridesEquals(type));
     }

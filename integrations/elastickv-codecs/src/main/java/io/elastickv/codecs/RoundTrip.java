@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.elastickv.codecs.JsonClasses.Shape;
 import io.elastickv.codecs.JsonClasses.State;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.net.URL;
 import java.util.ArrayDeque;
@@ -24,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,8 +81,9 @@ final class RoundTrip {
             return null;
         }
         if (original == null || copy == null) {
-            // Jackson reads null as an empty Optional or a null node, which loses nothing.
+            // Jackson reads null as an empty Optional, an empty reference or a null node, which loses nothing.
             boolean empty = copy instanceof JsonNode
+                    || (copy instanceof AtomicReference<?> reference && reference.get() == null)
                     || (copy != null && copy.getClass().getName().startsWith("java.util.Optional"));
             return changedUnless(empty, pair);
         }
@@ -169,18 +170,49 @@ final class RoundTrip {
             boolean exact = pair.exact && state.exact();
             if (state.property() || (exact && !onlyProperties)) {
                 try {
-                    pending.push(new Pair(
-                            state.field().get(original),
-                            state.field().get(copy),
-                            exact,
-                            pair,
-                            "." + state.field().getName()));
-                } catch (IllegalAccessException e) {
-                    throw new IllegalStateException(state.field() + " was not made accessible", e);
+                    Object copied = state.field().get(copy);
+                    Object value = visibleValue(state, original, copy, copied);
+                    if (!isSamePlainValue(value, copied)) {
+                        pending.push(new Pair(
+                                value, copied, exact, pair, "." + state.field().getName()));
+                    }
+                } catch (ReflectiveOperationException e) {
+                    throw new IllegalStateException("Cannot read " + state.field(), e);
                 }
             }
         }
         return null;
+    }
+
+    /**
+     * Returns the value of a field as the application sees it. A getter may replace null with a default or sort a list,
+     * which loses nothing unless {@code equals} notices the difference.
+     */
+    private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
+            throws ReflectiveOperationException {
+        Object value = state.field().get(original);
+        Method getter = state.getter();
+        if (getter == null || copied == null || (value != null && !(value instanceof List))) {
+            return value;
+        }
+        boolean overridesEquals = classes.of(original.getClass()).overridesEquals();
+        if (value == null) {
+            return !overridesEquals || original.equals(copy) ? getter.invoke(original) : null;
+        }
+        return !overridesEquals
+                        && value instanceof List<?> list
+                        && getter.invoke(original) instanceof List<?> shown
+                        && shown.size() == list.size()
+                        && isReordered(list, shown)
+                ? shown
+                : value;
+    }
+
+    /** Returns whether two lists of the same size hold the same instances. */
+    private static boolean isReordered(List<?> list, List<?> other) {
+        Set<Object> elements = Collections.newSetFromMap(new IdentityHashMap<>());
+        elements.addAll(other);
+        return elements.containsAll(list);
     }
 
     /** Returns whether a copy of another class can stand in for the original. */
@@ -253,17 +285,21 @@ final class RoundTrip {
     }
 
     private void queue(Pair parent, String step, @Nullable Object original, @Nullable Object copy) {
-        // Most elements of a large collection are plain values, which need no place in the queue.
-        if (!((original instanceof String || original instanceof Number) && original.equals(copy))) {
+        if (!isSamePlainValue(original, copy)) {
             pending.push(new Pair(original, copy, parent.exact, parent, step));
         }
     }
 
+    /** Most fields and elements of a large value are strings and numbers, which need no place in the queue. */
+    private static boolean isSamePlainValue(@Nullable Object original, @Nullable Object copy) {
+        return (original instanceof String || original instanceof Number) && original.equals(copy);
+    }
+
     private static boolean extendsJdkContainer(Object container) {
-        Class<?> base = Stream.<Class<?>>iterate(container.getClass(), Class::getSuperclass)
-                .filter(JsonClasses::isJdk)
-                .findFirst()
-                .orElseThrow();
+        Class<?> base = container.getClass();
+        while (!JsonClasses.isJdk(base)) {
+            base = base.getSuperclass();
+        }
         return base != container.getClass() && base != Object.class && !Modifier.isAbstract(base.getModifiers());
     }
 

@@ -43,6 +43,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -67,6 +68,47 @@ class FaithfulValuesTest {
         Hidden deposit(int amount) {
             balance += amount;
             return this;
+        }
+    }
+
+    /** Has getters that replace null with a default and that sort a list. */
+    public static class Tidy {
+        private String name;
+        private List<String> notes;
+        private List<String> tags = List.of("b", "a");
+        public AtomicReference<String> reference;
+
+        public String getName() {
+            return name == null ? "" : name;
+        }
+
+        public List<String> getNotes() {
+            return notes == null ? List.of() : notes;
+        }
+
+        public void setNotes(List<String> notes) {
+            this.notes = notes;
+        }
+
+        public List<String> getTags() {
+            return tags.stream().sorted().toList();
+        }
+
+        public void setTags(List<String> tags) {
+            this.tags = tags;
+        }
+    }
+
+    /** Has a getter that hides the contents of a list. */
+    public static class Masking {
+        private List<String> cards = List.of("secret");
+
+        public List<String> getCards() {
+            return cards.stream().map(card -> "****").toList();
+        }
+
+        public void setCards(List<String> cards) {
+            this.cards = cards;
         }
     }
 
@@ -172,6 +214,7 @@ class FaithfulValuesTest {
                 new Excluding(),
                 new Hidden(),
                 new Ring(),
+                new Tidy(),
                 new Untyped(Map.of("a", 1, "b", List.of("x", 1.5, true), "c", Map.of("d", 1L << 40))),
                 new Numbers(
                         new int[] {1},
@@ -210,6 +253,7 @@ class FaithfulValuesTest {
                 arguments(new Accounts(List.of(), Set.of(new Account(), new Premium()), Map.of()), "Premium"),
                 arguments(new Accounts(List.of(), Set.of(), Map.of("secret", Optional.of(new Premium()))), "Premium"),
                 arguments(new Hidden().deposit(5), "value.balance would not be read back"),
+                arguments(new Masking(), "value.cards[] would not be read back"),
                 arguments(page, "value.total"),
                 arguments(new Untyped(Map.of("secret", new Account())), "read back as a java.util.LinkedHashMap"),
                 arguments(new Untyped(Map.of("secret", 1L)), "read back as a java.lang.Integer"),
