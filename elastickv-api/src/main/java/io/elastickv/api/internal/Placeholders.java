@@ -1,12 +1,15 @@
 package io.elastickv.api.internal;
 
+import java.util.List;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
  * Detects configuration placeholders that were not replaced by a value. Spring, Kubernetes and other tools keep the
  * literal text when a variable is undefined, and that text would be an easily guessed secret.
  *
- * <p>The patterns require a plausible variable name, so that generated passwords with special characters are accepted.
+ * <p>A generated password can contain text such as <code>${x}</code> by chance. Such text counts as a placeholder only
+ * if its name starts like a word, or if the rest of the value has no special characters.
  */
 public final class Placeholders {
     private static final String NAME = "[A-Za-z_][\\w.-]*";
@@ -22,12 +25,19 @@ public final class Placeholders {
             "^\\$\\{" + NAME + "$",
             // $(NAME): Kubernetes.
             "\\$\\(" + NAME + "\\)",
+            // $(openssl rand -base64 32): a shell command that no shell has run.
+            "^\\$\\([a-z]{2,} .*\\)$",
             // {{ .Values.name }}: Helm, Jinja and similar templates.
             "\\{\\{-?\\s*[.$]?" + NAME + "(\\s[^{}]*)?}}",
             // $NAME: shells. %NAME%: Windows. @name@: Maven resource filtering.
             "^\\$(env:)?" + VARIABLE + "$",
             "^%" + VARIABLE + "%$",
             "^@(" + VARIABLE + "|[a-z][A-Za-z]*([._-][A-Za-z]+)+)@$"));
+
+    private static final Pattern WORD = Pattern.compile("\\W+([A-Z][A-Z_]{4}|[A-Za-z][a-z._-]{4})");
+
+    /** The closing brace is the remainder of a nested placeholder. */
+    private static final Pattern PLAIN_TEXT = Pattern.compile("[\\w\\s.:/@+=}-]*");
 
     private Placeholders() {}
 
@@ -38,10 +48,20 @@ public final class Placeholders {
      * @throws IllegalArgumentException if the value contains a placeholder; the message does not contain the value
      */
     public static String requireResolved(String setting, String value) {
-        if (PLACEHOLDER.matcher(value.strip()).find()) {
+        if (containsPlaceholder(value.strip())) {
             throw new IllegalArgumentException(setting + ": the value contains an unresolved placeholder such as"
                     + " ${NAME}. Define the variable that the placeholder refers to, or choose a different value.");
         }
         return value;
+    }
+
+    private static boolean containsPlaceholder(String value) {
+        List<String> found =
+                PLACEHOLDER.matcher(value).results().map(MatchResult::group).toList();
+        return !found.isEmpty()
+                && (found.stream().anyMatch(text -> WORD.matcher(text).lookingAt())
+                        || PLAIN_TEXT
+                                .matcher(PLACEHOLDER.matcher(value).replaceAll(""))
+                                .matches());
     }
 }

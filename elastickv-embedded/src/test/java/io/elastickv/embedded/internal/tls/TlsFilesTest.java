@@ -123,6 +123,9 @@ final class TlsFilesTest {
                 "${{ secrets.CLUSTER }}",
                 "#{environment['SECRET']}",
                 "$(CLUSTER_SECRET)",
+                "$(openssl rand -base64 32)",
+                "Pa$$w0rd!-${SUFFIX}",
+                "prefix-of-the-secret-${X}",
                 "{{ .Values.secret | quote }}",
                 "$CLUSTER_SHARED_SECRET",
                 "%CLUSTER_SHARED_SECRET%",
@@ -140,7 +143,13 @@ final class TlsFilesTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"$uper-secret-password", "x7${9!k%Q}p@L#{2)(w$", "%k3Jq9ZpL2mX8vB4n%", "$2a$10$N9qo8uLOickgx2ZM"
+            strings = {
+                "$uper-secret-password",
+                "x7${9!k%Q}p@L#{2)(w$",
+                "%k3Jq9ZpL2mX8vB4n%",
+                "$2a$10$N9qo8uLOickgx2ZM",
+                "x7!k%Q${f3}p@L^2)(w*",
+                "9$(Zq)k&Q;p#{a/7~}w<"
             })
     void aSecretMayContainSpecialCharacters(String secret) {
         assertThat(Tls.sharedSecret(secret).get()).isNotNull();
