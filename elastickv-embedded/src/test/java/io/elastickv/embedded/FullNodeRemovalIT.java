@@ -15,6 +15,7 @@ import io.elastickv.api.ExpiryCondition;
 import io.elastickv.api.Grant;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
+import io.elastickv.api.PutOptions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,7 +47,7 @@ class FullNodeRemovalIT {
         cluster = Ballast.smallCluster(3);
         node = cluster.node(1);
         store = node.store();
-        for (String name : List.of("store", "batch", "transaction", "function", "map", "bounded")) {
+        for (String name : List.of("store", "batch", "transaction", "function", "map", "bounded", "shorter")) {
             map(name).putAll(IntStream.range(0, ENTRIES).boxed().collect(Collectors.toMap(i -> "k" + i, i -> 1L)));
         }
         for (ElastickvNode member : cluster.running()) {
@@ -99,6 +100,14 @@ class FullNodeRemovalIT {
                 .delete(key("batch", 1))
                 .build());
         assertThat(map("batch").size()).isEqualTo(ENTRIES - 2);
+    }
+
+    @Test
+    void aValueIsReplacedOnlyByAShorterValue() {
+        Bytes key = key("shorter", 0);
+        PutOptions ifUnchanged = PutOptions.defaults().when(Condition.valueIs(VALUE));
+        assertThatThrownBy(() -> store.put(key, Bytes.utf8("2"), ifUnchanged)).isInstanceOf(OverloadedException.class);
+        assertThat(store.put(key, Bytes.empty(), ifUnchanged).applied()).isTrue();
     }
 
     @Test

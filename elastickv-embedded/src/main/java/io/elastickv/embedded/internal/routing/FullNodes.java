@@ -73,8 +73,11 @@ public final class FullNodes {
         if (command instanceof Command.AtomicBatch batch) {
             return leavesValue(batch);
         }
-        return command instanceof Command.Put
-                || command instanceof Command.PutAll
+        if (command instanceof Command.Put put) {
+            // A put that can only replace a longer value releases memory, as a removal does.
+            return !(put.condition() instanceof Precondition.ValueIs old && put.value().length < old.value().length);
+        }
+        return command instanceof Command.PutAll
                 || command instanceof Command.Increment
                 || command instanceof Command.IncrementOrCreate;
     }

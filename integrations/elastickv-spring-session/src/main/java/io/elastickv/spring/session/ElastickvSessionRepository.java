@@ -2,14 +2,19 @@ package io.elastickv.spring.session;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
+import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.PutOptions;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.VersionedValue;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.time.Instant;
@@ -48,6 +53,9 @@ import org.springframework.util.ClassUtils;
  * <p>Call the setters before using the repository. After that, the repository is thread-safe.
  */
 public final class ElastickvSessionRepository implements FindByIndexNameSessionRepository<ElastickvSession> {
+    private static final SessionCodec STATES = new SessionCodec();
+    private static final int SHRINK_ATTEMPTS = 16;
+
     private final KeyValueStore store;
     private final DistributedMap<String, SessionState> sessions;
     private final DistributedMap<String, String> index;
@@ -86,7 +94,7 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
      */
     public ElastickvSessionRepository(ElastickvNode node, String mapName, Codec<Object> attributes) {
         this.store = node.store();
-        this.sessions = node.map(mapName, Codecs.utf8(), new SessionCodec());
+        this.sessions = node.map(mapName, Codecs.utf8(), STATES);
         this.index = node.map(mapName + ".index", Codecs.utf8(), Codecs.utf8());
         this.attributes = Objects.requireNonNull(attributes, "attributes");
     }
@@ -130,6 +138,8 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
      * Saves the changes that were made to a session. This method does nothing if the stored session has been deleted,
      * has expired, or has been given a new ID in the meantime. A concurrent request therefore never undoes a logout.
      *
+     * <p>A node whose memory is full accepts only changes that make the session smaller, such as removing an attribute.
+     *
      * @param session the session to save
      */
     @Override
@@ -139,7 +149,13 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
                 return;
             }
             SessionState own = session.ownState();
-            store.transact(tx -> write(tx, session, own));
+            try {
+                store.transact(tx -> write(tx, session, own));
+            } catch (OverloadedException e) {
+                if (!shrink(session, own)) {
+                    throw e;
+                }
+            }
             session.saved(own);
         }
     }
@@ -184,6 +200,49 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
         tx.put(sessions.withExpiry(expiry), key(id), next);
         next.indexes().forEach((name, value) -> tx.put(index.withExpiry(expiry), prefix(name, value) + key(id), id));
         return true;
+    }
+
+    /**
+     * Saves a change that makes the stored session smaller, such as the removal of an attribute. A full node accepts a
+     * write whose condition names a longer value. Returns false if the change could not be saved in this way.
+     */
+    private boolean shrink(ElastickvSession session, SessionState own) {
+        String id = session.getId();
+        if (!session.storedId().equals(Optional.of(id))) {
+            return false;
+        }
+        Bytes at = sessions.storeKey(key(id));
+        for (int attempt = 0; attempt < SHRINK_ATTEMPTS; attempt++) {
+            Bytes old = store.get(at).map(VersionedValue::value).orElse(null);
+            if (old == null) {
+                // The session has ended in the meantime, so there is nothing to save.
+                return true;
+            }
+            SessionState stored = STATES.decode(old);
+            SessionState merged = session.merge(own, stored);
+            SessionState next = merged.withIndexes(resolver.resolveIndexesFor(open(id, merged)));
+            Bytes encoded = STATES.encode(next);
+            if (encoded.length() >= old.length()
+                    || !stored.indexes().entrySet().containsAll(next.indexes().entrySet())) {
+                return false;
+            }
+            Condition unchanged = Condition.valueIs(old);
+            Batch.Builder batch = Batch.builder()
+                    .require(at, unchanged)
+                    .put(at, encoded, PutOptions.defaults().when(unchanged).expiry(next.expiry()));
+            stored.indexes().forEach((name, value) -> {
+                Bytes entry = index.storeKey(prefix(name, value) + key(id));
+                if (next.indexes().containsKey(name)) {
+                    batch.expire(entry, next.expiry());
+                } else {
+                    batch.delete(entry);
+                }
+            });
+            if (store.execute(batch.build()).applied()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**
