@@ -80,9 +80,11 @@ class RepairMemoryIT {
             assertThatThrownBy(() -> admin.addReplica(0, "p3", PATIENCE))
                     .isInstanceOf(InvalidRequestException.class)
                     .hasMessageContaining("not enough free memory: node p3 needs");
-            assertThatThrownBy(() -> admin.moveReplica(0, "p1", "p3", PATIENCE))
-                    .isInstanceOf(InvalidRequestException.class)
-                    .hasMessageContaining("not enough free memory: node p3 needs");
+            // The move starts and is undone until the memory reports that include the last writes have arrived.
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThatThrownBy(() -> admin.moveReplica(0, "p1", "p3", PATIENCE))
+                            .isInstanceOf(InvalidRequestException.class)
+                            .hasMessageContaining("not enough free memory: node p3 needs"));
 
             cluster.kill(3);
             awaitWarningOrRepair(cluster);
