@@ -11,6 +11,7 @@ import io.elastickv.api.Change;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.KeySlot;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Watch;
 import io.elastickv.api.WatchCursor;
@@ -24,6 +25,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,6 +86,39 @@ final class WatchHistoryIT {
             assertThat(written.get()).isGreaterThan(fitting * 95 / 100);
             await().atMost(PATIENCE).until(() -> firstEvent(watched.watch().from(recent)) == Change.Kind.RESET);
         }
+    }
+
+    @Test
+    void historyDoesNotKeepANodeFromTakingAReplica() {
+        try (LocalCluster cluster = LocalCluster.builder()
+                .nodes(2)
+                .shards(2)
+                .requestTimeout(PATIENCE)
+                .customize((i, builder) -> builder.replicationFactor(1).memoryLimit(SMALL_MEMORY))
+                .startAndAwaitReady()) {
+            ElastickvNode node = cluster.node(0);
+            long fitting = (MemoryLimits.heapDataBytes(SMALL_MEMORY) - StoredBytes.HEAP.total()) / VALUE.length();
+            // The nodes of one JVM count each other's data. A second copy of shard 0 fits only without the history.
+            keysOfShard(node, 0)
+                    .limit(fitting * 43 / 100)
+                    .forEach(key -> node.store().put(key, VALUE));
+            Bytes watched = keysOfShard(node, 1).findFirst().orElseThrow();
+            node.watch(watched).now();
+            LongStream.range(0, fitting / 2).forEach(i -> node.store().put(watched, VALUE));
+
+            String holder = node.cluster().shardOfSlot(0).replicas().get(0);
+            String other = cluster.node(holder.equals(node.name()) ? 1 : 0).name();
+            node.admin().addReplica(0, other, PATIENCE);
+
+            await().atMost(PATIENCE)
+                    .until(() -> node.cluster().shardOfSlot(0).replicas().contains(other));
+        }
+    }
+
+    private static Stream<Bytes> keysOfShard(ElastickvNode node, int shard) {
+        return Stream.iterate(0, i -> i + 1)
+                .map(i -> Bytes.utf8("key" + i))
+                .filter(key -> node.cluster().shardOfSlot(KeySlot.of(key)).id() == shard);
     }
 
     @Test

@@ -56,7 +56,7 @@ public final class MemoryGuard {
     private volatile boolean full;
 
     /** Stored bytes that do not count towards the limit, because they are dropped when memory gets scarce. */
-    private long droppableBytes;
+    private volatile long droppableBytes;
 
     /**
      * Creates a guard.
@@ -108,7 +108,7 @@ public final class MemoryGuard {
 
     /** Returns about how many more bytes can be stored before the node is full. Call it on the polling thread. */
     public long headroomBytes() {
-        MemoryRoom room = room();
+        MemoryRoom room = room(0);
         // A process that has reached its limit does not shrink, but it reuses the space of deleted entries.
         long inProcess =
                 ceilingBytes == Long.MAX_VALUE ? room.process().freeBytes() : ceilingBytes - storedBytes.getAsLong();
@@ -126,9 +126,17 @@ public final class MemoryGuard {
 
     /** Returns how much more data the node can take before it is full. Any thread may call this. */
     public MemoryRoom room() {
+        return room(droppableBytes);
+    }
+
+    /**
+     * Counts {@code historyBytes} as free with heap storage. Off the heap, dropping history does not shrink the
+     * process.
+     */
+    private MemoryRoom room(long historyBytes) {
         long stored = storedBytes.getAsLong();
         if (processBytes == null) {
-            return new MemoryRoom(false, new Pool(limitBytes - stored, limitBytes), Pool.UNLIMITED);
+            return new MemoryRoom(false, new Pool(limitBytes - stored + historyBytes, limitBytes), Pool.UNLIMITED);
         }
         Pool heap = new Pool(HEAP_BYTES - StoredBytes.HEAP.total(), HEAP_BYTES);
         long used = processBytes.getAsLong();
