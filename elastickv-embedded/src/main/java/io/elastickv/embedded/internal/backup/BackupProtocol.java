@@ -34,12 +34,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackupProtocol {
 
-    static final int METHOD_PREPARE = 40;
-    static final int METHOD_FREEZE = 41;
-    static final int METHOD_RELEASE = 42;
-    static final int METHOD_FETCH = 43;
-    static final int METHOD_END = 44;
-
     /** A block number that fetches nothing and only keeps the export from expiring. */
     static final long NO_BLOCK = -1;
 

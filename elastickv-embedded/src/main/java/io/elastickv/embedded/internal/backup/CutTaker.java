@@ -6,6 +6,7 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
 import io.elastickv.embedded.internal.backup.LeaderCalls.Outcome;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -129,7 +130,7 @@ final class CutTaker {
                             shard,
                             calls.ask(
                                     leader,
-                                    BackupProtocol.METHOD_PREPARE,
+                                    RpcMethods.BACKUP_PREPARE,
                                     new Request(0, shard.id(), 0, prefix),
                                     remaining(deadlineNanos),
                                     BackupProtocol::standing));
@@ -172,7 +173,7 @@ final class CutTaker {
         boolean taken = false;
         try {
             Map<ShardRoute, Standing> frozen =
-                    askAll(leaders, BackupProtocol.METHOD_FREEZE, export, freezeMillis, freezeMillis * 1_000_000);
+                    askAll(leaders, RpcMethods.BACKUP_FREEZE, export, freezeMillis, freezeMillis * 1_000_000);
             if (frozen == null) {
                 return null;
             }
@@ -180,7 +181,7 @@ final class CutTaker {
                 return null;
             }
             // All shards are frozen, so this is the instant of the cut.
-            if (askAll(leaders, BackupProtocol.METHOD_RELEASE, export, 0, CALL_NANOS) == null) {
+            if (askAll(leaders, RpcMethods.BACKUP_RELEASE, export, 0, CALL_NANOS) == null) {
                 return null;
             }
             List<Part> parts = new ArrayList<>();

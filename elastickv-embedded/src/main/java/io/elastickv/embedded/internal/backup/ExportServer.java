@@ -4,6 +4,7 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ReadCallback;
@@ -82,11 +83,11 @@ final class ExportServer {
 
     /** Registers the RPC handlers with {@code handlers}. */
     void register(BiConsumer<Integer, RpcHandler> handlers) {
-        handlers.accept(BackupProtocol.METHOD_PREPARE, (from, payload, responder) -> prepare(payload, responder));
-        handlers.accept(BackupProtocol.METHOD_FREEZE, (from, payload, responder) -> freeze(from, payload, responder));
-        handlers.accept(BackupProtocol.METHOD_RELEASE, (from, payload, responder) -> release(payload, responder));
-        handlers.accept(BackupProtocol.METHOD_FETCH, (from, payload, responder) -> fetch(payload, responder));
-        handlers.accept(BackupProtocol.METHOD_END, (from, payload, responder) -> end(payload, responder));
+        handlers.accept(RpcMethods.BACKUP_PREPARE, (from, payload, responder) -> prepare(payload, responder));
+        handlers.accept(RpcMethods.BACKUP_FREEZE, (from, payload, responder) -> freeze(from, payload, responder));
+        handlers.accept(RpcMethods.BACKUP_RELEASE, (from, payload, responder) -> release(payload, responder));
+        handlers.accept(RpcMethods.BACKUP_FETCH, (from, payload, responder) -> fetch(payload, responder));
+        handlers.accept(RpcMethods.BACKUP_END, (from, payload, responder) -> end(payload, responder));
     }
 
     /** Deletes the spool files that a killed process left behind. Call this method before serving requests. */

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.CutTaker.Cut;
 import io.elastickv.embedded.internal.backup.CutTaker.Part;
 import io.elastickv.embedded.internal.backup.LeaderCalls.Outcome;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.nio.file.Path;
@@ -183,7 +184,7 @@ final class Exporter {
     private CompletableFuture<Outcome<Fetched>> ask(long export, Part part, long firstBlock) {
         return calls.ask(
                 part.node(),
-                BackupProtocol.METHOD_FETCH,
+                RpcMethods.BACKUP_FETCH,
                 new Request(export, part.shard(), firstBlock),
                 CALL_NANOS,
                 BackupProtocol::fetched);

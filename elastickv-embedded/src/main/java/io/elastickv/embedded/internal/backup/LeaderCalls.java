@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.backup;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -71,12 +72,12 @@ final class LeaderCalls {
 
     /** Notifies {@code node} that its part of an export can be discarded. Delivery is not guaranteed. */
     void end(String node, long export, int shard) {
-        sendOneWay(node, BackupProtocol.METHOD_END, new Request(export, shard, 0));
+        sendOneWay(node, RpcMethods.BACKUP_END, new Request(export, shard, 0));
     }
 
     /** Notifies {@code node} that its part of an export is still needed. Delivery is not guaranteed. */
     void keepAlive(String node, long export, int shard) {
-        sendOneWay(node, BackupProtocol.METHOD_FETCH, new Request(export, shard, BackupProtocol.NO_BLOCK));
+        sendOneWay(node, RpcMethods.BACKUP_FETCH, new Request(export, shard, BackupProtocol.NO_BLOCK));
     }
 
     private void sendOneWay(String node, int method, Request request) {

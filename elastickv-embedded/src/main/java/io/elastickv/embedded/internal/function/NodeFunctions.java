@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.commit.Coordinators;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
@@ -47,7 +48,6 @@ import org.slf4j.LoggerFactory;
 public final class NodeFunctions implements Functions {
     private static final Logger LOG = LoggerFactory.getLogger(NodeFunctions.class);
 
-    private static final int METHOD_CALL = 48;
     private static final int VERSION = 1;
 
     private static final int DONE = 0;
@@ -80,7 +80,7 @@ public final class NodeFunctions implements Functions {
         this.rpc = rpc;
         this.queues = new KeyQueues(store, coordinators, ReadConsistency.local());
         this.threads = threads;
-        rpc.register(METHOD_CALL, (from, payload, responder) -> serve(payload, responder));
+        rpc.register(RpcMethods.CALL_FUNCTION, (from, payload, responder) -> serve(payload, responder));
     }
 
     @Override
@@ -131,7 +131,7 @@ public final class NodeFunctions implements Functions {
         if (leader == null) {
             return withoutLeader(call);
         }
-        rpc.call(leader, METHOD_CALL, request, timeoutNanos, new RpcCallback() {
+        rpc.call(leader, RpcMethods.CALL_FUNCTION, request, timeoutNanos, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 int outcome = answer.get();

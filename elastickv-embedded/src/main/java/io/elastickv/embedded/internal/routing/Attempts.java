@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.QueryCodec;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.ResultCodec;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Response;
@@ -143,7 +144,7 @@ final class Attempts {
         write.asked = relayed ? null : target;
         byte[] request =
                 RouterProtocol.request(route.id(), slotOf(write), relayed ? RouterProtocol.FLAG_RELAY : 0, envelope);
-        calls.call(target, RouterProtocol.METHOD_WRITE, request, timeoutNanos, new Answer(target) {
+        calls.call(target, RpcMethods.WRITE, request, timeoutNanos, new Answer(target) {
             @Override
             void onResponse(Response response) {
                 CommandResult result = response.status() == Status.OK ? ResultCodec.decode(response.body()) : null;
@@ -201,7 +202,7 @@ final class Attempts {
                 slotOf(read),
                 read.anyStaleness() ? RouterProtocol.FLAG_LOCAL : 0,
                 QueryCodec.encode(read.query));
-        calls.call(target, RouterProtocol.METHOD_READ, request, timeoutNanos, new Answer(target) {
+        calls.call(target, RpcMethods.READ, request, timeoutNanos, new Answer(target) {
             @Override
             void onResponse(Response response) {
                 QueryResult result = response.status() == Status.OK ? QueryCodec.decodeResult(response.body()) : null;

@@ -27,11 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class RouterProtocol {
 
-    /** RPC method: a command for the leader. */
-    static final int METHOD_WRITE = 16;
-    /** RPC method: a query for any replica. */
-    static final int METHOD_READ = 17;
-
     /** Request flag: answer from local state, however old. */
     static final int FLAG_LOCAL = 1;
     /** Request flag of a command: hand it on to the leader if that is somebody else, whom the asker does not reach. */

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryCodec;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.ResultCodec;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Request;
@@ -55,8 +56,8 @@ final class RouterServer {
         if (registered.getAndSet(true)) {
             return;
         }
-        handlers.accept(RouterProtocol.METHOD_WRITE, this::write);
-        handlers.accept(RouterProtocol.METHOD_READ, this::read);
+        handlers.accept(RpcMethods.WRITE, this::write);
+        handlers.accept(RpcMethods.READ, this::read);
     }
 
     private void write(String from, ByteBuffer payload, Responder responder) {
@@ -183,7 +184,7 @@ final class RouterServer {
         }
         // Without the flag: it goes on once at most.
         byte[] command = RouterProtocol.request(request.shard(), request.slot(), 0, request.body());
-        calls.call(leader, RouterProtocol.METHOD_WRITE, command, RELAY_TIMEOUT_NANOS, new RpcCallback() {
+        calls.call(leader, RpcMethods.WRITE, command, RELAY_TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 responder.ended();

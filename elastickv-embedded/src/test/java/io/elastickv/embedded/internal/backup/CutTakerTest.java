@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
 import io.elastickv.embedded.internal.backup.CutTaker.Cut;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -56,9 +57,9 @@ class CutTakerTest {
 
     private static String nameOf(int method) {
         return switch (method) {
-            case BackupProtocol.METHOD_PREPARE -> "prepare";
-            case BackupProtocol.METHOD_FREEZE -> "freeze";
-            case BackupProtocol.METHOD_RELEASE -> "release";
+            case RpcMethods.BACKUP_PREPARE -> "prepare";
+            case RpcMethods.BACKUP_FREEZE -> "freeze";
+            case RpcMethods.BACKUP_RELEASE -> "release";
             default -> "end";
         };
     }
@@ -66,7 +67,7 @@ class CutTakerTest {
     private void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         Request request = BackupProtocol.request(ByteBuffer.wrap(payload));
         asked.add(nameOf(method) + " " + request.shard() + " at " + node);
-        byte[] answer = method == BackupProtocol.METHOD_END ? new byte[0] : leaders.answer(node, method, request);
+        byte[] answer = method == RpcMethods.BACKUP_END ? new byte[0] : leaders.answer(node, method, request);
         if (answer == null) {
             callback.failure(RpcFailure.NO_ANSWER);
         } else {
@@ -139,7 +140,7 @@ class CutTakerTest {
     void whenOneDoesNotStandStillAllAreReleasedAndAskedAgain() throws Exception {
         int[] freezes = new int[1];
         leaders = (node, method, request) ->
-                method == BackupProtocol.METHOD_FREEZE && request.shard() == 1 && freezes[0]++ == 0
+                method == RpcMethods.BACKUP_FREEZE && request.shard() == 1 && freezes[0]++ == 0
                         ? BackupProtocol.encode(new Refusal(1, "n1", "the log did not come to rest in time"))
                         : granted(request);
         take();
@@ -149,7 +150,7 @@ class CutTakerTest {
 
     @Test
     void aLeaderThatWentOnTooEarlyOrWasReplacedSpoilsTheCut() {
-        leaders = (node, method, request) -> method == BackupProtocol.METHOD_RELEASE && request.shard() == 2
+        leaders = (node, method, request) -> method == RpcMethods.BACKUP_RELEASE && request.shard() == 2
                 ? BackupProtocol.encode(new Refusal(1, "n2", "it does not lead any more"))
                 : granted(request);
         assertThatThrownBy(this::take)
@@ -205,7 +206,7 @@ class CutTakerTest {
         ShardRoute child = new ShardRoute(7, 2, List.of(new SlotRange(7000, 9999)), List.of("n0", "n1", "n2"));
         child.learn(1, "n0");
         leaders = (node, method, request) -> {
-            if (request.shard() == 1 && method == BackupProtocol.METHOD_FREEZE && !shards.contains(child)) {
+            if (request.shard() == 1 && method == RpcMethods.BACKUP_FREEZE && !shards.contains(child)) {
                 shards.add(child); // This node learns of the split while its requests are in flight.
             }
             return switch (request.shard()) {

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.backup.BackupProtocol.Fetched;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.raft.ReplicaFixture;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendRequest;
@@ -169,21 +170,21 @@ class ExportServerTest {
     }
 
     private Fetched fetch(long first) {
-        Answer answer = ask(BackupProtocol.METHOD_FETCH, first);
+        Answer answer = ask(RpcMethods.BACKUP_FETCH, first);
         write();
         return BackupProtocol.fetched(answer.granted());
     }
 
     private String fetchRefused() {
-        Answer answer = ask(BackupProtocol.METHOD_FETCH, 0);
+        Answer answer = ask(RpcMethods.BACKUP_FETCH, 0);
         write();
         return answer.reason();
     }
 
     /** Freezes and releases the shard, and confirms that n1 is the leader. */
     private void cut() {
-        ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS).granted();
-        Answer released = ask(BackupProtocol.METHOD_RELEASE, 0);
+        ask(RpcMethods.BACKUP_FREEZE, LEASE_MILLIS).granted();
+        Answer released = ask(RpcMethods.BACKUP_RELEASE, 0);
         assertThat(released.bytes).isNull();
         replica.awaitSent("n2", AppendRequest.class);
         replica.acknowledge("n2");
@@ -194,13 +195,13 @@ class ExportServerTest {
     @Test
     void aCutIsTakenWrittenAndFetched() {
         Standing standing = BackupProtocol.standing(
-                ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS).granted());
+                ask(RpcMethods.BACKUP_FREEZE, LEASE_MILLIS).granted());
         assertThat(standing).isEqualTo(new Standing(1, 1, 1000, List.of(new SlotRange(0, 16383))));
         replica.manual.run(() -> replica.propose("a"));
         replica.manual.advance(Duration.ofMillis(100));
         assertThat(replica.group.status().lastIndex()).isEqualTo(1);
 
-        Answer released = ask(BackupProtocol.METHOD_RELEASE, 0);
+        Answer released = ask(RpcMethods.BACKUP_RELEASE, 0);
         assertThat(replica.group.status().lastIndex()).as("goes on at once").isEqualTo(2);
         assertThat(released.bytes).as("only after a round").isNull();
         replica.awaitSent("n2", AppendRequest.class);
@@ -225,7 +226,7 @@ class ExportServerTest {
         assertThat(blocks.stream().mapToInt(EntryBlock::entries).sum()).isEqualTo(1500);
         assertThat(fetch(2).blocks().get(0).crc()).isEqualTo(blocks.get(2).crc());
 
-        ask(BackupProtocol.METHOD_END, 0);
+        ask(RpcMethods.BACKUP_END, 0);
         write();
         assertThat(files.files()).isEmpty();
         assertThat(server.inProgress()).isZero();
@@ -234,7 +235,7 @@ class ExportServerTest {
 
     /** Sends a fetch that reaches the writer when the writer has completed only its first step. */
     private ByteBuffer fetchBeforeTheWriter() {
-        Answer answer = ask(BackupProtocol.METHOD_FETCH, 0);
+        Answer answer = ask(RpcMethods.BACKUP_FETCH, 0);
         Runnable begin = writerTasks.poll();
         begin.run();
         Runnable fetch = writerTasks.poll();
@@ -244,8 +245,8 @@ class ExportServerTest {
 
     @Test
     void aLeaderThatWasReplacedWithoutKnowingSpoilsTheCut() {
-        ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS).granted();
-        Answer released = ask(BackupProtocol.METHOD_RELEASE, 0);
+        ask(RpcMethods.BACKUP_FREEZE, LEASE_MILLIS).granted();
+        Answer released = ask(RpcMethods.BACKUP_RELEASE, 0);
         assertThat(released.bytes).isNull();
         // Meanwhile, n2 has been the leader in a later term and has acknowledged writes.
         replica.receive("n2", append(5, 1, 1, 1));
@@ -258,16 +259,16 @@ class ExportServerTest {
 
     @Test
     void aLeadershipLostWhileStandingStillSpoilsTheCut() {
-        ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS).granted();
+        ask(RpcMethods.BACKUP_FREEZE, LEASE_MILLIS).granted();
         replica.receive("n2", append(5, 1, 1, 1));
-        assertThat(ask(BackupProtocol.METHOD_RELEASE, 0).reason()).contains("the freeze ended before");
+        assertThat(ask(RpcMethods.BACKUP_RELEASE, 0).reason()).contains("the freeze ended before");
         write();
         assertThat(captures.get(0).closed).isTrue();
     }
 
     @Test
     void aFrozenLeaderGoesOnByItselfWhenTheExporterIsGone() {
-        ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS).granted();
+        ask(RpcMethods.BACKUP_FREEZE, LEASE_MILLIS).granted();
         replica.manual.run(() -> replica.propose("a"));
         replica.manual.advance(Duration.ofMillis(490));
         assertThat(replica.group.status().lastIndex()).isEqualTo(1);
@@ -275,7 +276,7 @@ class ExportServerTest {
         assertThat(replica.group.status().lastIndex()).isEqualTo(2);
         write();
         assertThat(captures.get(0).closed).isTrue();
-        assertThat(ask(BackupProtocol.METHOD_RELEASE, 0).reason()).contains("the freeze ended before");
+        assertThat(ask(RpcMethods.BACKUP_RELEASE, 0).reason()).contains("the freeze ended before");
         assertThat(fetchRefused()).contains("the freeze has timed out");
 
         server.expire(System.nanoTime() + 31_000_000_000L);
@@ -284,7 +285,7 @@ class ExportServerTest {
 
     @Test
     void nobodyIsMadeToWaitForLongerThanASecond() {
-        ask(BackupProtocol.METHOD_FREEZE, 3_600_000).granted();
+        ask(RpcMethods.BACKUP_FREEZE, 3_600_000).granted();
         replica.manual.run(() -> replica.propose("a"));
         replica.manual.advance(Duration.ofMillis(700));
         replica.acknowledge("n2");
@@ -330,7 +331,7 @@ class ExportServerTest {
     void theStateIsClaimedFromTheFirstQuestionUntilItIsWritten() {
         assertThat(server.claims(SHARD)).isFalse();
         busy = true;
-        ask(BackupProtocol.METHOD_PREPARE, 0);
+        ask(RpcMethods.BACKUP_PREPARE, 0);
         assertThat(server.claims(SHARD)).as("reserved, though it is busy").isTrue();
         assertThat(server.claims(SHARD + 1)).isFalse();
     }
@@ -338,14 +339,14 @@ class ExportServerTest {
     @Test
     void checkpointsHaveTheirTurnBetweenTwoExports() {
         busy = true;
-        ask(BackupProtocol.METHOD_PREPARE, 0);
+        ask(RpcMethods.BACKUP_PREPARE, 0);
         busy = false;
         cut();
         write();
-        ask(BackupProtocol.METHOD_END, 0);
+        ask(RpcMethods.BACKUP_END, 0);
         assertThat(server.claims(SHARD)).isFalse();
         await().pollInSameThread().until(() -> {
-            ask(BackupProtocol.METHOD_PREPARE, 0);
+            ask(RpcMethods.BACKUP_PREPARE, 0);
             return server.claims(SHARD);
         });
     }
@@ -361,8 +362,8 @@ class ExportServerTest {
     @Test
     void aStateThatCannotBeHeldNowIsSaidAndNobodyWaits() {
         busy = true;
-        assertThat(ask(BackupProtocol.METHOD_PREPARE, 0).reason()).isEqualTo("a checkpoint is being written");
-        Answer answer = ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS);
+        assertThat(ask(RpcMethods.BACKUP_PREPARE, 0).reason()).isEqualTo("a checkpoint is being written");
+        Answer answer = ask(RpcMethods.BACKUP_FREEZE, LEASE_MILLIS);
         assertThat(answer.reason()).contains("a capture is going on");
         replica.manual.run(() -> replica.propose("a"));
         assertThat(replica.group.status().lastIndex()).isEqualTo(2);
@@ -371,9 +372,9 @@ class ExportServerTest {
     @Test
     void anEndThatOvertakesTheStandstillLeavesNothingBehind() {
         replica.manual.run(() -> replica.propose("a"));
-        Answer answer = ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS);
+        Answer answer = ask(RpcMethods.BACKUP_FREEZE, LEASE_MILLIS);
         assertThat(answer.bytes).isNull();
-        ask(BackupProtocol.METHOD_END, 0);
+        ask(RpcMethods.BACKUP_END, 0);
         replica.manual.run(() -> replica.propose("b"));
         replica.acknowledge("n2");
         replica.manual.runUntil(() -> answer.bytes != null);
@@ -385,10 +386,10 @@ class ExportServerTest {
     @Test
     void aFollowerAndAnUnknownShardAreRefused() {
         replica.receive("n2", append(5, 1, 1, 1));
-        assertThat(ask(BackupProtocol.METHOD_PREPARE, 0).reason()).contains("is not the leader");
-        assertThat(ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS).reason()).contains("does not lead");
+        assertThat(ask(RpcMethods.BACKUP_PREPARE, 0).reason()).contains("is not the leader");
+        assertThat(ask(RpcMethods.BACKUP_FREEZE, LEASE_MILLIS).reason()).contains("does not lead");
         Answer unknown = new Answer();
-        handlers.get(BackupProtocol.METHOD_PREPARE)
+        handlers.get(RpcMethods.BACKUP_PREPARE)
                 .handle("n9", ByteBuffer.wrap(BackupProtocol.encode(new Request(1, 99, 0))), unknown);
         assertThat(unknown.reason()).contains("has no replica");
     }
@@ -410,6 +411,6 @@ class ExportServerTest {
         write();
         assertThat(files.files()).isEmpty();
         assertThat(captures.get(0).closed).isTrue();
-        assertThat(ask(BackupProtocol.METHOD_FREEZE, LEASE_MILLIS).reason()).isNotNull();
+        assertThat(ask(RpcMethods.BACKUP_FREEZE, LEASE_MILLIS).reason()).isNotNull();
     }
 }

@@ -9,6 +9,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Fetched;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.RpcCallback;
@@ -60,9 +61,9 @@ class ExporterTest {
      */
     private void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         Request request = BackupProtocol.request(ByteBuffer.wrap(payload));
-        if (method == BackupProtocol.METHOD_END) {
+        if (method == RpcMethods.BACKUP_END) {
             callback.success(ByteBuffer.allocate(0));
-        } else if (method != BackupProtocol.METHOD_FETCH) {
+        } else if (method != RpcMethods.BACKUP_FETCH) {
             callback.success(ByteBuffer.wrap(BackupProtocol.encode(new Standing(1, 10, 1000, slots(request.shard())))));
         } else if (node.equals("n1")) {
             if (silentSinceNanos == 0) {

@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -14,7 +15,6 @@ import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.control.GoneShards;
-import io.elastickv.embedded.internal.node.control.OwnershipProtocol;
 import io.elastickv.embedded.internal.node.control.ReplicaChanges;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.node.control.SlotMoves;
@@ -313,11 +313,11 @@ public final class NodeStack {
                 host::background,
                 new SlotMoves.Sizes(pieceBytes, pieceBytes * 64L, 8 << 20, entryBytes),
                 version);
-        handlers.put(OwnershipProtocol.METHOD_REMOVE, (from, payload, responder) -> {
+        handlers.put(RpcMethods.REMOVE_REPLICA, (from, payload, responder) -> {
             int shard = payload.getInt();
             host.control(() -> responder.reply(ReplicaProtocol.encode(removeShard(shard))));
         });
-        handlers.put(ReplicaProtocol.METHOD_MAKE, (from, payload, responder) -> {
+        handlers.put(RpcMethods.CREATE_REPLICA, (from, payload, responder) -> {
             ReplicaProtocol.Make request = ReplicaProtocol.Make.decode(payload);
             host.control(() -> responder.reply(make(request).encode()));
         });

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Request;
@@ -48,8 +49,8 @@ class RouterProtocolTest {
                         Status.MALFORMED,
                         Status.NOT_HERE,
                         Status.WRONG_SHARD);
-        assertThat(RouterProtocol.METHOD_WRITE).isEqualTo(16);
-        assertThat(RouterProtocol.METHOD_READ).isEqualTo(17);
+        assertThat(RpcMethods.WRITE).isEqualTo(16);
+        assertThat(RpcMethods.READ).isEqualTo(17);
         for (Refusal refusal : Refusal.values()) {
             assertThat(Status.of(refusal).name()).isEqualTo(refusal.name());
         }

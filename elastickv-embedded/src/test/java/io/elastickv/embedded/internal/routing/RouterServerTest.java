@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryCodec;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.ResultCodec;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Request;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Response;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
@@ -100,7 +101,7 @@ class RouterServerTest {
     void aForwardedCommandIsAppliedAndItsResultSent() throws Exception {
         int shard = KeySlot.of(Bytes.utf8("n")) < 8192 ? 0 : 1;
         Response response =
-                ask(RouterProtocol.METHOD_WRITE, RouterProtocol.request(shard, RouterProtocol.NO_SLOT, 0, increment()));
+                ask(RpcMethods.WRITE, RouterProtocol.request(shard, RouterProtocol.NO_SLOT, 0, increment()));
         assertThat(response.status()).isEqualTo(Status.OK);
         assertThat(ResultCodec.decode(response.body())).isEqualTo(new CommandResult.Incremented(1));
     }
@@ -109,8 +110,8 @@ class RouterServerTest {
     void aForwardedQueryIsAnswered() throws Exception {
         byte[] query = QueryCodec.encode(new Query.Get("key".getBytes(UTF_8)));
         for (int flags : new int[] {0, RouterProtocol.FLAG_LOCAL}) {
-            Response response = ask(
-                    RouterProtocol.METHOD_READ, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, flags, query));
+            Response response =
+                    ask(RpcMethods.READ, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, flags, query));
             assertThat(response.status()).isEqualTo(Status.OK);
             QueryResult.Value value = (QueryResult.Value) QueryCodec.decodeResult(response.body());
             assertThat(value.value().value()).isEqualTo("key".getBytes(UTF_8));
@@ -119,8 +120,7 @@ class RouterServerTest {
 
     @Test
     void aShardThatIsNotHereIsNotLedHere() throws Exception {
-        Response response =
-                ask(RouterProtocol.METHOD_WRITE, RouterProtocol.request(99, RouterProtocol.NO_SLOT, 0, increment()));
+        Response response = ask(RpcMethods.WRITE, RouterProtocol.request(99, RouterProtocol.NO_SLOT, 0, increment()));
         assertThat(response.status()).isEqualTo(Status.NOT_HERE);
         assertThat(response.leader()).isNull();
     }
@@ -134,12 +134,10 @@ class RouterServerTest {
         });
         done.get(10, TimeUnit.SECONDS);
         byte[] query = QueryCodec.encode(new Query.Get("key".getBytes(UTF_8)));
-        assertThat(ask(RouterProtocol.METHOD_READ, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, query))
+        assertThat(ask(RpcMethods.READ, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, query))
                         .status())
                 .isEqualTo(Status.NOT_HERE);
-        assertThat(ask(
-                                RouterProtocol.METHOD_WRITE,
-                                RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, increment()))
+        assertThat(ask(RpcMethods.WRITE, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, increment()))
                         .leader())
                 .as("not this node")
                 .isNull();
@@ -152,20 +150,20 @@ class RouterServerTest {
         List<Integer> flags = new ArrayList<>();
         node.others = (peer, method, payload, timeoutNanos, callback) -> {
             assertThat(peer).isEqualTo("n3");
-            assertThat(method).isEqualTo(RouterProtocol.METHOD_WRITE);
+            assertThat(method).isEqualTo(RpcMethods.WRITE);
             Request handedOn = RouterProtocol.decodeRequest(ByteBuffer.wrap(payload));
             assertThat(handedOn.body()).isEqualTo(increment());
             flags.add(handedOn.flags());
             callback.success(ByteBuffer.wrap(answered).asReadOnlyBuffer());
         };
         byte[] request = RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, RouterProtocol.FLAG_RELAY, increment());
-        assertThat(ask(RouterProtocol.METHOD_WRITE, request).body()).containsExactly(5);
+        assertThat(ask(RpcMethods.WRITE, request).body()).containsExactly(5);
         assertThat(flags).as("whoever gets it next keeps it").containsExactly(0);
 
         node.others = (peer, method, payload, timeoutNanos, callback) -> callback.failure(RpcFailure.NO_ANSWER);
-        assertThat(ask(RouterProtocol.METHOD_WRITE, request).status()).isEqualTo(Status.UNKNOWN);
+        assertThat(ask(RpcMethods.WRITE, request).status()).isEqualTo(Status.UNKNOWN);
         node.others = (peer, method, payload, timeoutNanos, callback) -> callback.failure(RpcFailure.NOT_SENT);
-        assertThat(ask(RouterProtocol.METHOD_WRITE, request).status()).isEqualTo(Status.NOT_LEADER);
+        assertThat(ask(RpcMethods.WRITE, request).status()).isEqualTo(Status.NOT_LEADER);
     }
 
     @Test
@@ -177,8 +175,8 @@ class RouterServerTest {
         byte[] request = RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, RouterProtocol.FLAG_RELAY, increment());
         for (int i = 0; i < 3; i++) {
             Answer first = new Answer();
-            node.handlers.get(RouterProtocol.METHOD_WRITE).handle("n2", ByteBuffer.wrap(request), first);
-            assertThat(ask(RouterProtocol.METHOD_WRITE, request).status()).isEqualTo(Status.OVERLOADED);
+            node.handlers.get(RpcMethods.WRITE).handle("n2", ByteBuffer.wrap(request), first);
+            assertThat(ask(RpcMethods.WRITE, request).status()).isEqualTo(Status.OVERLOADED);
             await().until(() -> !asked.isEmpty());
             asked.remove(0).failure(RpcFailure.NO_ROOM);
             assertThat(RouterProtocol.decodeResponse(ByteBuffer.wrap(first.bytes.get(10, TimeUnit.SECONDS)))
@@ -190,13 +188,9 @@ class RouterServerTest {
 
     @Test
     void whatCannotBeReadIsSaidToBeMalformed() throws Exception {
-        assertThat(ask(RouterProtocol.METHOD_WRITE, new byte[] {1, 2}).status()).isEqualTo(Status.MALFORMED);
-        assertThat(ask(RouterProtocol.METHOD_READ, new byte[] {7, 0, 0, 0, 0, 0})
-                        .status())
-                .isEqualTo(Status.MALFORMED);
-        assertThat(ask(
-                                RouterProtocol.METHOD_READ,
-                                RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, new byte[] {1, 99}))
+        assertThat(ask(RpcMethods.WRITE, new byte[] {1, 2}).status()).isEqualTo(Status.MALFORMED);
+        assertThat(ask(RpcMethods.READ, new byte[] {7, 0, 0, 0, 0, 0}).status()).isEqualTo(Status.MALFORMED);
+        assertThat(ask(RpcMethods.READ, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, new byte[] {1, 99}))
                         .status())
                 .isEqualTo(Status.MALFORMED);
     }
@@ -207,7 +201,7 @@ class RouterServerTest {
         byte[] good = increment();
         for (int i = 0; i < 500; i++) {
             byte[] bad = Arrays.copyOf(good, random.nextInt(good.length));
-            assertThat(ask(RouterProtocol.METHOD_WRITE, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, bad))
+            assertThat(ask(RpcMethods.WRITE, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, bad))
                             .status())
                     .isEqualTo(Status.MALFORMED);
         }
@@ -218,9 +212,8 @@ class RouterServerTest {
     void aNodeThatHasEndedDoesNotClaimThatNothingHappens() {
         node.loop.close();
         // The network answers a handler that throws with "no answer", which leaves the outcome open.
-        assertThatThrownBy(() -> ask(
-                        RouterProtocol.METHOD_WRITE,
-                        RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, increment())))
+        assertThatThrownBy(() ->
+                        ask(RpcMethods.WRITE, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, increment())))
                 .isInstanceOf(RejectedExecutionException.class);
     }
 }

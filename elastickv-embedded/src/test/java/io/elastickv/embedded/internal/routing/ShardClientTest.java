@@ -11,6 +11,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.ClientFixture.Sent;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -646,7 +647,7 @@ class ShardClientTest {
         node.manual.advance(ClientFixture.TIMEOUT.plusMillis(50));
         assertThat(told.failure()).isInstanceOf(UnavailableException.class);
         Told<QueryResult> closing = node.read("k", 0);
-        node.sent.removeIf(sent -> sent.method == RouterProtocol.METHOD_WRITE);
+        node.sent.removeIf(sent -> sent.method == RpcMethods.WRITE);
         node.take().result(new QueryResult.NeedsTime(1235));
         node.manual.run(() -> node.client.close("the node is closed"));
         assertThat(closing.failure()).isInstanceOf(UnavailableException.class);

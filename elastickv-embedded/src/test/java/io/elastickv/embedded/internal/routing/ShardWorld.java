@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryCodec;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.ResultCodec;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.ManualLoop;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Request;
@@ -294,7 +295,7 @@ final class ShardWorld implements AutoCloseable {
         if (faults && random.nextInt(20) == 0) {
             return RouterProtocol.response(Status.OVERLOADED, shard.term, shard.leader, RouterProtocol.NO_BODY);
         }
-        if (method == RouterProtocol.METHOD_READ) {
+        if (method == RpcMethods.READ) {
             Query query = QueryCodec.decode(request.body());
             QueryResult result = shard.machine.query(query, millis);
             if (result instanceof QueryResult.WrongShard

@@ -6,6 +6,7 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.commit.Coordinators;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.FakeSnapshots;
 import io.elastickv.embedded.internal.raft.GroupListener;
@@ -144,8 +145,7 @@ final class StoreFixture implements AutoCloseable {
             group.start();
             group.leadership().campaign();
         }));
-        assertThat(handlers.keySet())
-                .containsExactlyInAnyOrder(RouterProtocol.METHOD_WRITE, RouterProtocol.METHOD_READ);
+        assertThat(handlers.keySet()).containsExactlyInAnyOrder(RpcMethods.WRITE, RpcMethods.READ);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.shard.LoadedState;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
@@ -144,7 +145,7 @@ final class SnapshotFetch {
             request = new SnapshotProtocol.Open(
                     group, leastIndex, part == null ? -1 : part.manifest().index());
         }
-        host.calls.call(node, SnapshotProtocol.METHOD_OPEN, request.encode(), OPEN_TIMEOUT_NANOS, new RpcCallback() {
+        host.calls.call(node, RpcMethods.SNAPSHOT_OPEN, request.encode(), OPEN_TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 byte[] bytes = new byte[answer.remaining()];
@@ -285,7 +286,7 @@ final class SnapshotFetch {
 
     private void read(int number, String node, long from, Piece piece) {
         byte[] request = new SnapshotProtocol.Read(from, piece.file(), piece.offset(), piece.length()).encode();
-        host.calls.call(node, SnapshotProtocol.METHOD_READ, request, READ_TIMEOUT_NANOS, new RpcCallback() {
+        host.calls.call(node, RpcMethods.SNAPSHOT_READ, request, READ_TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 byte[] bytes = new byte[answer.remaining()];
@@ -395,7 +396,7 @@ final class SnapshotFetch {
             done = lease;
         }
         byte[] request = new SnapshotProtocol.Close(done, cameDamaged).encode();
-        host.calls.call(node, SnapshotProtocol.METHOD_CLOSE, request, CLOSE_TIMEOUT_NANOS, new RpcCallback() {
+        host.calls.call(node, RpcMethods.SNAPSHOT_CLOSE, request, CLOSE_TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 // The source has released the checkpoint's files.

@@ -20,10 +20,6 @@ import java.nio.ByteBuffer;
  */
 final class SnapshotProtocol {
 
-    static final int METHOD_OPEN = 32;
-    static final int METHOD_READ = 33;
-    static final int METHOD_CLOSE = 34;
-
     /** The source has no replica of the group, or the snapshot lease has ended. */
     static final byte GONE = 0;
 

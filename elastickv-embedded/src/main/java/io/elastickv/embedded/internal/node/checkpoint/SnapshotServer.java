@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.RateLimiter;
 import io.elastickv.embedded.internal.node.base.Timer;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory.Hold;
@@ -92,9 +93,9 @@ public final class SnapshotServer {
 
     /** Registers the server's RPC handlers. */
     public void register(BiConsumer<Integer, RpcHandler> handlers) {
-        handlers.accept(SnapshotProtocol.METHOD_OPEN, this::open);
-        handlers.accept(SnapshotProtocol.METHOD_READ, this::read);
-        handlers.accept(SnapshotProtocol.METHOD_CLOSE, this::close);
+        handlers.accept(RpcMethods.SNAPSHOT_OPEN, this::open);
+        handlers.accept(RpcMethods.SNAPSHOT_READ, this::read);
+        handlers.accept(RpcMethods.SNAPSHOT_CLOSE, this::close);
     }
 
     /** Ends the snapshot leases that have expired. Must be called about once a second. */

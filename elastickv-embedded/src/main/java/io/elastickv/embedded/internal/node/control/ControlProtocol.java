@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.MemberId;
@@ -48,12 +49,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ControlProtocol {
 
-    /** The RPC method that returns the status of a node. */
-    public static final int METHOD_STATUS = 2;
-
-    private static final int METHOD_REPLICATION = 3;
-    private static final int METHOD_TRANSFER = 4;
-    private static final int METHOD_APPLIED = 15;
     private static final long APPLIED_TIMEOUT_NANOS = 500_000_000L;
     private static final byte[] NO = {0};
     private static final byte[] YES = {1};
@@ -86,30 +81,28 @@ public final class ControlProtocol {
         this.shards = shards;
         this.owners = new OwnershipChanges(self, shards);
         this.moves = new SlotMoves(owners, calls, readers, sizes, version);
-        answer(METHOD_REPLICATION, this::onReplication);
-        answer(METHOD_TRANSFER, this::onTransfer);
-        answer(METHOD_APPLIED, this::onApplied);
-        answer(ReplicaProtocol.METHOD_CHANGE, this::onChange);
-        answer(OwnershipProtocol.METHOD_SPLIT, this::onSplit);
-        answer(OwnershipProtocol.METHOD_OWNERSHIP, this::onOwnership);
+        answer(RpcMethods.REPLICATION_STATUS, this::onReplication);
+        answer(RpcMethods.TRANSFER_LEADERSHIP, this::onTransfer);
+        answer(RpcMethods.APPLIED_INDEX, this::onApplied);
+        answer(RpcMethods.CHANGE_REPLICAS, this::onChange);
+        answer(RpcMethods.SPLIT, this::onSplit);
+        answer(RpcMethods.OWNERSHIP, this::onOwnership);
         answer(
-                OwnershipProtocol.METHOD_MEASURE,
+                RpcMethods.MERGE_MEASURE,
                 (from, in, to) -> moves.measure(in.getInt(), in.getShort() & 0xFFFF, replyTo(to)));
+        answer(RpcMethods.MERGE_GIVE, (from, in, to) -> moves.give(OwnershipProtocol.Give.decode(in), replyTo(to)));
         answer(
-                OwnershipProtocol.METHOD_GIVE,
-                (from, in, to) -> moves.give(OwnershipProtocol.Give.decode(in), replyTo(to)));
-        answer(
-                OwnershipProtocol.METHOD_ABSORB,
+                RpcMethods.MERGE_ABSORB,
                 (from, in, to) -> moves.absorb(OwnershipProtocol.Absorb.decode(in), replyTo(to)));
-        answer(OwnershipProtocol.METHOD_TAKE_IN, (from, in, to) -> {
+        answer(RpcMethods.MERGE_TAKE_IN, (from, in, to) -> {
             int shard = in.getInt();
             byte[] command = new byte[in.remaining()];
             in.get(command);
             moves.takeIn(shard, command, replyTo(to));
         });
-        answer(OwnershipProtocol.METHOD_DROP, (from, in, to) -> moves.drop(in.getInt(), in.getLong(), replyTo(to)));
+        answer(RpcMethods.MERGE_DROP, (from, in, to) -> moves.drop(in.getInt(), in.getLong(), replyTo(to)));
         answer(
-                OwnershipProtocol.METHOD_FENCE,
+                RpcMethods.FENCE_EPOCH,
                 (from, in, to) -> owners.fence(in.getInt(), in.getLong(), in.getLong(), replyTo(to)));
         handlers.forEach(register);
     }
@@ -131,7 +124,7 @@ public final class ControlProtocol {
      */
     public @Nullable List<ReplicaInfo> replication(String leader, int shard, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
-        byte[] answer = ask(leader, METHOD_REPLICATION, request, deadlineNanos);
+        byte[] answer = ask(leader, RpcMethods.REPLICATION_STATUS, request, deadlineNanos);
         if (answer == null || answer.length == 0 || answer[0] == 0) {
             return null;
         }
@@ -158,7 +151,7 @@ public final class ControlProtocol {
     public boolean transfer(String leader, int shard, String target, long deadlineNanos) {
         byte[] name = target.getBytes(UTF_8);
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putRaw(name));
-        byte[] answer = ask(leader, METHOD_TRANSFER, request, deadlineNanos);
+        byte[] answer = ask(leader, RpcMethods.TRANSFER_LEADERSHIP, request, deadlineNanos);
         return answer != null && answer.length == 1 && answer[0] == 1;
     }
 
@@ -167,7 +160,7 @@ public final class ControlProtocol {
      * not respond.
      */
     public @Nullable Answer change(String leader, ReplicaProtocol.Change change, long deadlineNanos) {
-        byte[] answer = ask(leader, ReplicaProtocol.METHOD_CHANGE, change.encode(), deadlineNanos);
+        byte[] answer = ask(leader, RpcMethods.CHANGE_REPLICAS, change.encode(), deadlineNanos);
         return changed(answer);
     }
 
@@ -191,7 +184,7 @@ public final class ControlProtocol {
             long deadlineNanos) {
         byte[] request =
                 new OwnershipProtocol.Split(shard, expectedEpoch, epoch, firstSlot, child, childEpoch).encode();
-        byte[] answer = ask(leader, OwnershipProtocol.METHOD_SPLIT, request, deadlineNanos);
+        byte[] answer = ask(leader, RpcMethods.SPLIT, request, deadlineNanos);
         return changed(answer);
     }
 
@@ -201,7 +194,7 @@ public final class ControlProtocol {
      */
     public OwnershipProtocol.@Nullable Owned ownership(String leader, int shard, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
-        byte[] answer = ask(leader, OwnershipProtocol.METHOD_OWNERSHIP, request, deadlineNanos);
+        byte[] answer = ask(leader, RpcMethods.OWNERSHIP, request, deadlineNanos);
         return answer == null || answer.length == 0 ? null : OwnershipProtocol.Owned.decode(answer);
     }
 
@@ -211,7 +204,7 @@ public final class ControlProtocol {
      */
     public @Nullable Answer measure(String leader, int shard, int first, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putShort(first));
-        return changed(ask(leader, OwnershipProtocol.METHOD_MEASURE, request, deadlineNanos));
+        return changed(ask(leader, RpcMethods.MERGE_MEASURE, request, deadlineNanos));
     }
 
     /**
@@ -219,7 +212,7 @@ public final class ControlProtocol {
      * does not respond.
      */
     public @Nullable Answer give(String leader, OwnershipProtocol.Give request, long deadlineNanos) {
-        return changed(ask(leader, OwnershipProtocol.METHOD_GIVE, request.encode(), deadlineNanos));
+        return changed(ask(leader, RpcMethods.MERGE_GIVE, request.encode(), deadlineNanos));
     }
 
     /**
@@ -227,7 +220,7 @@ public final class ControlProtocol {
      * The request is idempotent. Returns null if the transfer does not finish in time.
      */
     public @Nullable Answer absorb(String leader, OwnershipProtocol.Absorb request, long deadlineNanos) {
-        return changed(ask(leader, OwnershipProtocol.METHOD_ABSORB, request.encode(), deadlineNanos));
+        return changed(ask(leader, RpcMethods.MERGE_ABSORB, request.encode(), deadlineNanos));
     }
 
     /**
@@ -236,7 +229,7 @@ public final class ControlProtocol {
      */
     public @Nullable Answer drop(String leader, int shard, long epoch, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putLong(epoch));
-        return changed(ask(leader, OwnershipProtocol.METHOD_DROP, request, deadlineNanos));
+        return changed(ask(leader, RpcMethods.MERGE_DROP, request, deadlineNanos));
     }
 
     /**
@@ -249,7 +242,7 @@ public final class ControlProtocol {
     public @Nullable Answer fence(String leader, int shard, long expectedEpoch, long epoch, long deadlineNanos) {
         byte[] request = ByteWriter.encode(
                 out -> out.putInt(shard).putLong(expectedEpoch).putLong(epoch));
-        return changed(ask(leader, OwnershipProtocol.METHOD_FENCE, request, deadlineNanos));
+        return changed(ask(leader, RpcMethods.FENCE_EPOCH, request, deadlineNanos));
     }
 
     /**
@@ -258,7 +251,7 @@ public final class ControlProtocol {
      */
     public @Nullable Answer removeShard(String node, int shard, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
-        return changed(ask(node, OwnershipProtocol.METHOD_REMOVE, request, deadlineNanos));
+        return changed(ask(node, RpcMethods.REMOVE_REPLICA, request, deadlineNanos));
     }
 
     private static @Nullable Answer changed(byte @Nullable [] answer) {
@@ -384,7 +377,7 @@ public final class ControlProtocol {
         // The leader knows the target's log, but not its applied index. The target cannot serve requests until it has
         // applied the log.
         byte[] request = ByteWriter.encode(out -> out.putInt(shard.group().groupId()));
-        calls.call(target, METHOD_APPLIED, request, APPLIED_TIMEOUT_NANOS, new RpcCallback() {
+        calls.call(target, RpcMethods.APPLIED_INDEX, request, APPLIED_TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 long applied = answer.remaining() == Long.BYTES ? answer.getLong() : -1;

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.control;
 
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.replica.LocalGroups;
 import io.elastickv.embedded.internal.transport.NodeRpc;
@@ -16,9 +17,6 @@ import java.nio.ByteBuffer;
  */
 public final class Departure {
 
-    /** The RPC method by which the caller announces that it is closing. The response is empty. */
-    private static final int METHOD_LEAVING = 19;
-
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
     private static final byte[] NOTHING = {};
 
@@ -31,7 +29,7 @@ public final class Departure {
         this.peers = peers;
         this.rpc = rpc;
         this.control = control;
-        rpc.register(METHOD_LEAVING, (from, payload, responder) -> {
+        rpc.register(RpcMethods.LEAVING, (from, payload, responder) -> {
             peers.leaves(from);
             groups.peerLeaves(from);
             responder.reply(NOTHING);
@@ -42,7 +40,7 @@ public final class Departure {
     public void begin() {
         control.refuseLeaderships();
         for (String peer : peers.others()) {
-            rpc.call(peer, METHOD_LEAVING, NOTHING, TIMEOUT_NANOS, new RpcCallback() {
+            rpc.call(peer, RpcMethods.LEAVING, NOTHING, TIMEOUT_NANOS, new RpcCallback() {
                 @Override
                 public void success(ByteBuffer answer) {
                     // The peer has been notified.

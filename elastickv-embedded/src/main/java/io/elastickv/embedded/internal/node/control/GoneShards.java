@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -45,7 +46,7 @@ public final class GoneShards {
         }
         LOG.debug("node {}: node {} still has a replica of shard {}, which was merged away", self, node, shard);
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
-        calls.call(node, OwnershipProtocol.METHOD_REMOVE, request, TIMEOUT_NANOS, new RpcCallback() {
+        calls.call(node, RpcMethods.REMOVE_REPLICA, request, TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 // The node either deletes the replica or reports it again.

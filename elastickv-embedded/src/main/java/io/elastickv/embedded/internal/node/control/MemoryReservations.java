@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.control;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.load.MemoryReport;
@@ -37,9 +38,6 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class MemoryReservations implements ReplicaChanges.Admission {
-
-    /** RPC method: reserve memory for a replica. */
-    static final int METHOD_RESERVE = 22;
 
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
@@ -85,7 +83,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
 
     /** Starts answering requests. They run on {@code executor}, because measuring the process reads a file. */
     public void register(NodeRpc rpc, Executor executor) {
-        rpc.register(METHOD_RESERVE, (from, payload, responder) -> {
+        rpc.register(RpcMethods.RESERVE_MEMORY, (from, payload, responder) -> {
             Request request = ByteReader.decodeNext(
                     "a request for memory",
                     payload,
@@ -107,7 +105,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
         Footprint footprint = footprints.peak(leader);
         byte[] request = ByteWriter.encode(
                 out -> MemoryReport.write(footprint, out.putInt(shard).putBoolean(restores)));
-        calls.call(node, METHOD_RESERVE, request, TIMEOUT_NANOS, new RpcCallback() {
+        calls.call(node, RpcMethods.RESERVE_MEMORY, request, TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 outcome.accept(decodeAnswer(node, answer));

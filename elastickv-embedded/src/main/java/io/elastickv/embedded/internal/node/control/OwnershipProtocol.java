@@ -37,33 +37,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OwnershipProtocol {
 
-    /** The RPC method that splits a shard. */
-    static final int METHOD_SPLIT = 7;
-
-    /** The RPC method that returns the slots that a shard owns. */
-    static final int METHOD_OWNERSHIP = 8;
-
-    /** The RPC method that determines how many slots fit into one merge chunk. */
-    static final int METHOD_MEASURE = 9;
-
-    /** The RPC method that makes the source shard of a merge give slots away. */
-    static final int METHOD_GIVE = 10;
-
-    /** The RPC method that makes the source shard send the given slots to the target shard. */
-    static final int METHOD_ABSORB = 11;
-
-    /** The RPC method that delivers the given slots to the target shard. */
-    static final int METHOD_TAKE_IN = 12;
-
-    /** The RPC method that makes the source shard delete the slots that it gave away. */
-    static final int METHOD_DROP = 13;
-
-    /** The RPC method that deletes a replica of a shard that was merged away. */
-    public static final int METHOD_REMOVE = 14;
-
-    /** The RPC method that blocks all further ownership changes that expect a given epoch. */
-    static final int METHOD_FENCE = 18;
-
     /**
      * A request to split a shard. The child starts with the members that the parent has at that time. See
      * {@link io.elastickv.embedded.internal.command.OwnershipCommand.SplitShard}.

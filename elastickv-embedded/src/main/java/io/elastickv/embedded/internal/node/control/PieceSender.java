@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.PieceParts;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.transport.RpcCallback;
@@ -143,7 +144,7 @@ final class PieceSender {
     private void send(
             OwnershipProtocol.Absorb request, byte[] command, Consumer<Answer> answered, Consumer<Answer> unanswered) {
         byte[] message = ByteWriter.encode(out -> out.putInt(request.to()).putRaw(command));
-        calls.call(request.leader(), OwnershipProtocol.METHOD_TAKE_IN, message, TAKE_IN_NANOS, new RpcCallback() {
+        calls.call(request.leader(), RpcMethods.MERGE_TAKE_IN, message, TAKE_IN_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer bytes) {
                 Answer taken;

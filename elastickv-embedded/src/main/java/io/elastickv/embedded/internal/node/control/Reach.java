@@ -2,14 +2,15 @@ package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.directory.Identities;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The members that a node is connected to. A node appends its reach to its answer to {@link Survivors#METHOD_LEFT},
- * where earlier releases ignore it.
+ * The members that a node is connected to. A node appends its reach to its answer to
+ * {@link RpcMethods#SURVIVING_REPLICAS}, where earlier releases ignore it.
  *
  * <pre>
  * settled u8 | count u16, each: name | count u16, each: name

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.control;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol.Made;
 import io.elastickv.embedded.internal.node.directory.Identities;
@@ -343,7 +344,7 @@ public final class ReplicaChanges {
         byte[] request = new ReplicaProtocol.Make(
                         shard, nodeId, make.key(), birth, host.group().status().committedConfiguration())
                 .encode();
-        calls.call(make.node(), ReplicaProtocol.METHOD_MAKE, request, MAKE_TIMEOUT_NANOS, new RpcCallback() {
+        calls.call(make.node(), RpcMethods.CREATE_REPLICA, request, MAKE_TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 try {

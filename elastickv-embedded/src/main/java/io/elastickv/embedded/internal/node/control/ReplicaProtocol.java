@@ -26,12 +26,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaProtocol {
 
-    /** The RPC method that creates a replica. */
-    public static final int METHOD_MAKE = 5;
-
-    /** The RPC method that adds or removes a replica of a shard. */
-    static final int METHOD_CHANGE = 6;
-
     /** The states of a response. The index in this list is the code on the wire. */
     private static final List<State> STATES = List.of(State.NO_LEADER, State.DONE, State.LATER, State.REFUSED);
 

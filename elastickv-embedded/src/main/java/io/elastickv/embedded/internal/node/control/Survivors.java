@@ -36,12 +36,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Survivors {
 
-    /** The RPC method that lists a node's replicas and the progress of each. */
-    public static final int METHOD_LEFT = 20;
-
-    /** The RPC method that makes a replica continue as the only member of its group. */
-    public static final int METHOD_GO_ON = 21;
-
     private static final Logger LOG = LoggerFactory.getLogger(Survivors.class);
 
     /**
@@ -74,7 +68,7 @@ public final class Survivors {
     }
 
     /**
-     * A node's answer to {@link #METHOD_LEFT}.
+     * A node's answer to {@link #RpcMethods.SURVIVING_REPLICAS}.
      *
      * @param reach null if the node runs a release that does not report its connections
      */

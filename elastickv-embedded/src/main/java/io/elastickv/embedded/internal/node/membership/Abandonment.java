@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
@@ -32,9 +33,6 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class Abandonment {
-
-    /** The RPC method that announces abandoned clusters. Earlier releases ignore it. */
-    static final int METHOD_ABANDONED = 23;
 
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
     private static final long NOTIFY_MILLIS = 1_000;
@@ -78,7 +76,7 @@ public final class Abandonment {
         this.threads = context.threads();
         this.layout = layout;
         this.stop = stop;
-        rpc.register(METHOD_ABANDONED, (from, payload, responder) -> {
+        rpc.register(RpcMethods.ABANDONED_CLUSTERS, (from, payload, responder) -> {
             Notice notice = Notice.decode(payload);
             responder.reply(NOTHING);
             threads.control(() -> follow(notice));
@@ -141,7 +139,7 @@ public final class Abandonment {
         List<String> others = peers.others();
         AtomicInteger pending = new AtomicInteger(others.size());
         for (String peer : others) {
-            rpc.call(peer, METHOD_ABANDONED, notice, TIMEOUT_NANOS, new RpcCallback() {
+            rpc.call(peer, RpcMethods.ABANDONED_CLUSTERS, notice, TIMEOUT_NANOS, new RpcCallback() {
                 @Override
                 public void success(ByteBuffer answer) {
                     ended();

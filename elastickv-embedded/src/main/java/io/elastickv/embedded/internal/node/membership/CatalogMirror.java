@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.transport.NodeRpc;
@@ -44,8 +45,6 @@ public final class CatalogMirror {
         void since(String node, byte[] revision, RpcCallback callback);
     }
 
-    static final int METHOD_SINCE = 25;
-
     private static final Logger LOG = LoggerFactory.getLogger(CatalogMirror.class);
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
     private static final int REMEMBERED = 64;
@@ -69,9 +68,11 @@ public final class CatalogMirror {
     public CatalogMirror(String self, NodeRpc rpc, Executor notifying) {
         this(
                 self,
-                (node, revision, callback) -> rpc.call(node, METHOD_SINCE, revision, TIMEOUT_NANOS, callback),
+                (node, revision, callback) ->
+                        rpc.call(node, RpcMethods.CATALOG_CHANGES, revision, TIMEOUT_NANOS, callback),
                 notifying);
-        rpc.register(METHOD_SINCE, (from, payload, responder) -> responder.reply(since(payload.getLong())));
+        rpc.register(
+                RpcMethods.CATALOG_CHANGES, (from, payload, responder) -> responder.reply(since(payload.getLong())));
     }
 
     /** Creates an empty copy that fetches changes through {@code questions} and registers no RPC handler. */

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -63,7 +64,7 @@ public final class ClusterEntry {
         this.greeting = new Greeting(this::hello, directory == null ? null : directory.layout(), membership);
         channel.rpc()
                 .register(
-                        Formation.METHOD_HELLO,
+                        RpcMethods.HELLO,
                         (from, payload, responder) ->
                                 greeting.answer(Hello.decode(payload), hello -> responder.reply(hello.encode())));
     }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.transport.Discovered;
@@ -91,7 +92,7 @@ final class ClusterSearch {
     }
 
     private void ask(PeerAddress address) {
-        questions.ask(address, Formation.METHOD_HELLO, self.asGuest().encode(), TIMEOUT_NANOS, new RpcCallback() {
+        questions.ask(address, RpcMethods.HELLO, self.asGuest().encode(), TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 Hello hello = Hello.decode(answer);

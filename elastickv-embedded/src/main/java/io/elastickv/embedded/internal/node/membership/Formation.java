@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -51,9 +52,6 @@ import org.slf4j.LoggerFactory;
 final class Formation {
 
     private static final Logger LOG = LoggerFactory.getLogger(Formation.class);
-
-    /** The RPC method by which two nodes exchange their {@link Hello}. */
-    static final int METHOD_HELLO = 1;
 
     /**
      * The number of polls for which a node listens before it offers to form a cluster. Members try to contact each
@@ -165,7 +163,7 @@ final class Formation {
     }
 
     private void ask(PeerAddress address, BiConsumer<PeerAddress, Hello> heard) {
-        questions.ask(address, METHOD_HELLO, helloTo(address).encode(), HELLO_TIMEOUT_NANOS, new RpcCallback() {
+        questions.ask(address, RpcMethods.HELLO, helloTo(address).encode(), HELLO_TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 try {

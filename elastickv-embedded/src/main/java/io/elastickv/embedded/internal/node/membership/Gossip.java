@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.api.InvalidRequestException;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.MajorityClock;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.base.Peers;
-import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
@@ -80,7 +80,7 @@ public final class Gossip {
         this.router = context.router();
         this.catalog = catalog;
         this.listener = listener;
-        channel.rpc().register(ControlProtocol.METHOD_STATUS, (from, payload, responder) -> {
+        channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             NodeStatus status = NodeStatus.decode(payload);
             if (from.isEmpty()) {
                 // Another process has the sender's name, so no gossip is sent to the sender. Always respond with the
@@ -128,7 +128,7 @@ public final class Gossip {
     public void tell() {
         byte[] bytes = own().encode();
         for (String peer : peers.others()) {
-            channel.rpc().call(peer, ControlProtocol.METHOD_STATUS, bytes, TIMEOUT_NANOS, new RpcCallback() {
+            channel.rpc().call(peer, RpcMethods.NODE_STATUS, bytes, TIMEOUT_NANOS, new RpcCallback() {
                 @Override
                 public void success(ByteBuffer answer) {
                     if (answer.hasRemaining()) {

@@ -23,9 +23,6 @@ import java.util.List;
  */
 public final class JoinProtocol {
 
-    /** The RPC method of a join request. */
-    public static final int METHOD_JOIN = 24;
-
     private static final int VERSION = 1;
 
     /** The states of a response. The index in this list is the code on the wire. */

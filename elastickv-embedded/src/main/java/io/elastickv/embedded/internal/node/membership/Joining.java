@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.transport.PeerAddress;
@@ -80,7 +81,7 @@ final class Joining {
             asking = true;
             address = members.get(next++ % members.size());
         }
-        questions.ask(address, JoinProtocol.METHOD_JOIN, self.encode(), TIMEOUT_NANOS, new RpcCallback() {
+        questions.ask(address, RpcMethods.JOIN, self.encode(), TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 try {

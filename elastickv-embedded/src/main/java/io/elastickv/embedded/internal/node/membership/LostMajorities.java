@@ -5,6 +5,7 @@ import io.elastickv.api.LostMajority;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
@@ -174,7 +175,7 @@ public final class LostMajorities {
         if (survivor.equals(self)) {
             answer = membership.survivors().goOn(request);
         } else {
-            byte[] bytes = control.ask(survivor, Survivors.METHOD_GO_ON, request.encode(), deadlineNanos);
+            byte[] bytes = control.ask(survivor, RpcMethods.CONTINUE_ALONE, request.encode(), deadlineNanos);
             answer = bytes == null ? null : ReplicaProtocol.answer(ByteBuffer.wrap(bytes));
         }
         return answer == null ? "node " + survivor + " does not answer" : answer.text();
@@ -213,7 +214,7 @@ public final class LostMajorities {
         if (node.equals(self)) {
             return membership.survivorReport();
         }
-        byte[] answer = control.ask(node, Survivors.METHOD_LEFT, new byte[0], deadlineNanos);
+        byte[] answer = control.ask(node, RpcMethods.SURVIVING_REPLICAS, new byte[0], deadlineNanos);
         return answer == null ? null : Survivors.decode(answer);
     }
 

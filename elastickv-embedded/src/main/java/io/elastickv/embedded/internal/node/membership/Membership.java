@@ -3,12 +3,12 @@ package io.elastickv.embedded.internal.node.membership;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.control.GoneShards;
 import io.elastickv.embedded.internal.node.control.MemoryReservations;
-import io.elastickv.embedded.internal.node.control.OwnershipProtocol;
 import io.elastickv.embedded.internal.node.control.Reach;
 import io.elastickv.embedded.internal.node.control.ReplicaChanges;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
@@ -122,18 +122,18 @@ public final class Membership implements Greeting.Members {
         this.gone = new GoneShards(self, shard -> replicas != null && replicas.isGoneForGood(shard), rpc::call);
         this.survivors = new Survivors(self, shards, members, replicas);
         rpc.register(
-                Survivors.METHOD_LEFT,
+                RpcMethods.SURVIVING_REPLICAS,
                 (from, payload, responder) ->
                         threads.control(() -> responder.reply(Survivors.encode(survivorReport()))));
-        rpc.register(Survivors.METHOD_GO_ON, (from, payload, responder) -> {
+        rpc.register(RpcMethods.CONTINUE_ALONE, (from, payload, responder) -> {
             Survivors.GoOn request = Survivors.GoOn.decode(payload);
             threads.control(() -> responder.reply(ReplicaProtocol.encode(survivors.goOn(request))));
         });
-        rpc.register(OwnershipProtocol.METHOD_REMOVE, (from, payload, responder) -> {
+        rpc.register(RpcMethods.REMOVE_REPLICA, (from, payload, responder) -> {
             int shard = payload.getInt();
             threads.control(() -> responder.reply(ReplicaProtocol.encode(removeShard(shard))));
         });
-        rpc.register(ReplicaProtocol.METHOD_MAKE, (from, payload, responder) -> {
+        rpc.register(RpcMethods.CREATE_REPLICA, (from, payload, responder) -> {
             ReplicaProtocol.Make request = ReplicaProtocol.Make.decode(payload);
             threads.control(() -> responder.reply(make(request).encode()));
         });

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
-import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -146,15 +146,11 @@ public final class OtherClusters {
         try (ClusterChannel channel = new ClusterChannel(guest, new NoOpListener())) {
             channel.start();
             Hello hello = call(
-                            channel,
-                            stranger,
-                            Formation.METHOD_HELLO,
-                            self.asGuest().encode(),
-                            Hello::decode)
+                            channel, stranger, RpcMethods.HELLO, self.asGuest().encode(), Hello::decode)
                     .get(2 * TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
             ClusterLayout other = hello.layout();
             if (other != null && directory.hasLeft(other)) {
-                call(channel, stranger, Abandonment.METHOD_ABANDONED, abandonment.noticeOf(other), answer -> true)
+                call(channel, stranger, RpcMethods.ABANDONED_CLUSTERS, abandonment.noticeOf(other), answer -> true)
                         .get(2 * TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
                 return null;
             }
@@ -195,7 +191,7 @@ public final class OtherClusters {
                 .map(member -> call(
                         channel,
                         PeerAddress.parse(member.address()),
-                        ControlProtocol.METHOD_STATUS,
+                        RpcMethods.NODE_STATUS,
                         question,
                         NodeStatus::decode))
                 .toList();

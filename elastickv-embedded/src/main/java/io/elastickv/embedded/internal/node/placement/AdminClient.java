@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.placement;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.placement.AdminProtocol.Kind;
 import io.elastickv.embedded.internal.node.placement.AdminProtocol.Request;
@@ -98,7 +99,7 @@ final class AdminClient {
 
     private CompletableFuture<Answer> call(String leader, Request request, long nanos) {
         CompletableFuture<Answer> future = new CompletableFuture<>();
-        rpc.call(leader, AdminProtocol.METHOD_ADMIN, request.encode(), nanos, new RpcCallback() {
+        rpc.call(leader, RpcMethods.ADMIN, request.encode(), nanos, new RpcCallback() {
             @Override
             public void success(ByteBuffer bytes) {
                 try {

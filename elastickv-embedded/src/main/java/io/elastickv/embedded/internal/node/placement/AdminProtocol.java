@@ -19,9 +19,6 @@ import java.util.List;
  */
 final class AdminProtocol {
 
-    /** The RPC method of all administrative requests. */
-    static final int METHOD_ADMIN = 26;
-
     private static final int VERSION = 1;
     private static final int MAX_TEXT = 8_000;
 

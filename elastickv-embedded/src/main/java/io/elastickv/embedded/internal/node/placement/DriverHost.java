@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
 import io.elastickv.embedded.internal.node.membership.CatalogMirror;
@@ -92,7 +93,7 @@ final class DriverHost implements AutoCloseable {
         this.reports = reports;
         this.thread = thread;
         this.notifyPeers = notifyPeers;
-        context.channel().rpc().register(AdminProtocol.METHOD_ADMIN, (from, payload, responder) -> {
+        context.channel().rpc().register(RpcMethods.ADMIN, (from, payload, responder) -> {
             CompletableFuture<Void> unused = answer(AdminProtocol.Request.decode(payload))
                     .thenAccept(answer -> responder.reply(AdminProtocol.encode(answer)));
         });

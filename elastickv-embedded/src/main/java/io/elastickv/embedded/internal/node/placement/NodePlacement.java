@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.placement;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
@@ -128,7 +129,7 @@ public final class NodePlacement implements AutoCloseable {
         JoinServer joins = new JoinServer(admin, catalog, membership, threads.callbacks());
         channel.rpc()
                 .register(
-                        JoinProtocol.METHOD_JOIN,
+                        RpcMethods.JOIN,
                         (from, payload, responder) -> joins.answer(
                                 JoinProtocol.Join.decode(payload),
                                 answer -> responder.reply(JoinProtocol.encode(answer))));

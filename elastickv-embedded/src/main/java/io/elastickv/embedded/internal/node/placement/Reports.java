@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.placement;
 
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.control.MemoryReservations;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
@@ -29,12 +30,6 @@ final class Reports {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reports.class);
 
-    /** The RPC method that delivers a load report. The response is empty. */
-    static final int METHOD_REPORT = 27;
-
-    /** The RPC method that delivers a {@link MemoryReport}. The response is empty. */
-    static final int METHOD_MEMORY = 28;
-
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
     private static final byte[] NOTHING = {};
 
@@ -63,7 +58,7 @@ final class Reports {
         this.reporter = reporter;
         this.reservations = reservations;
         this.loadTable = loadTable;
-        rpc.register(METHOD_MEMORY, (from, payload, responder) -> {
+        rpc.register(RpcMethods.MEMORY_REPORT, (from, payload, responder) -> {
             try {
                 memory.put(from, MemoryReport.decode(payload), wallMillis.getAsLong());
             } catch (IllegalArgumentException e) {
@@ -71,7 +66,7 @@ final class Reports {
             }
             responder.reply(NOTHING);
         });
-        rpc.register(METHOD_REPORT, (from, payload, responder) -> {
+        rpc.register(RpcMethods.LOAD_REPORT, (from, payload, responder) -> {
             byte[] bytes = new byte[payload.remaining()];
             payload.get(bytes);
             try {
@@ -105,8 +100,8 @@ final class Reports {
             loadTable.heard(report, wallMillis.getAsLong());
             return;
         }
-        send(leader, METHOD_MEMORY, memoryReport.encode());
-        send(leader, METHOD_REPORT, LoadReportCodec.encode(report));
+        send(leader, RpcMethods.MEMORY_REPORT, memoryReport.encode());
+        send(leader, RpcMethods.LOAD_REPORT, LoadReportCodec.encode(report));
     }
 
     private void send(String leader, int method, byte[] report) {

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.raft.GroupSnapshots;
@@ -155,7 +156,7 @@ final class TransferFixture implements AutoCloseable {
                 callback.failure(RpcFailure.NOT_SENT);
                 return;
             }
-            if (method == SnapshotProtocol.METHOD_READ) {
+            if (method == RpcMethods.SNAPSHOT_READ) {
                 onRead.run();
             }
             target.handlers.get(method).handle("reader", ByteBuffer.wrap(payload), new Responder() {

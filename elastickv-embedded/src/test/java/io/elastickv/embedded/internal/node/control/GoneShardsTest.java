@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.internal.common.RpcMethods;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,7 @@ class GoneShardsTest {
     @Test
     void whoHasAReplicaOfAShardThatIsGoneIsAskedToDeleteIt() {
         gone.leaderless("n2", 7);
-        assertThat(asked).containsExactly("n2 " + OwnershipProtocol.METHOD_REMOVE + " 7");
+        assertThat(asked).containsExactly("n2 " + RpcMethods.REMOVE_REPLICA + " 7");
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
@@ -90,7 +91,7 @@ class FormationTest {
                     () -> callers,
                     layout -> layout.clusterIdText().equals(left),
                     (seed, method, payload, timeoutNanos, callback) -> {
-                        assertThat(method).isEqualTo(Formation.METHOD_HELLO);
+                        assertThat(method).isEqualTo(RpcMethods.HELLO);
                         questions.put(seed, Hello.decode(ByteBuffer.wrap(payload)));
                         asked.put(seed, callback);
                     },

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
@@ -28,7 +29,7 @@ class JoiningTest {
             () -> List.of(new PeerAddress("h", 1), new PeerAddress("h", 2)),
             layout -> left,
             (address, method, payload, timeoutNanos, callback) -> {
-                assertThat(method).isEqualTo(JoinProtocol.METHOD_JOIN);
+                assertThat(method).isEqualTo(RpcMethods.JOIN);
                 assertThat(Join.decode(ByteBuffer.wrap(payload)).name()).isEqualTo("n9");
                 asked.add(address.toString());
                 pending.add(callback);

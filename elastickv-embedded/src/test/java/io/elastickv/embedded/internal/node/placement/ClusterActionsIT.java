@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.SplitCluster;
 import io.elastickv.embedded.internal.node.base.Waiting;
@@ -161,7 +162,7 @@ final class ClusterActionsIT {
             EmbeddedNode leader, EmbeddedNode on, String directory, Configuration members) {
         ReplicaKey key = ReplicaKey.added(directory, members.version() + 1);
         byte[] request = new ReplicaProtocol.Make(SHARD, directory, key, null, members).encode();
-        byte[] answer = leader.control().ask(on.name(), ReplicaProtocol.METHOD_MAKE, request, SplitCluster.deadline());
+        byte[] answer = leader.control().ask(on.name(), RpcMethods.CREATE_REPLICA, request, SplitCluster.deadline());
         return ReplicaProtocol.Made.decode(ByteBuffer.wrap(Objects.requireNonNull(answer)));
     }
 

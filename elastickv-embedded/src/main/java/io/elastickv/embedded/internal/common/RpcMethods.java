@@ -1,0 +1,121 @@
+package io.elastickv.embedded.internal.common;
+
+/**
+ * The numbers of all RPC methods that nodes call on each other. The numbers are part of the protocol between releases,
+ * so a number must never be changed or reused. A node rejects a request with a number that it does not know.
+ */
+public final class RpcMethods {
+
+    /** Asks a node for its identity and for the cluster that it belongs to. */
+    public static final int HELLO = 1;
+
+    /** Sends the status of the calling node. */
+    public static final int NODE_STATUS = 2;
+
+    /** Asks a group's leader for the progress of its replicas. */
+    public static final int REPLICATION_STATUS = 3;
+
+    /** Asks a group's leader to transfer the leadership. */
+    public static final int TRANSFER_LEADERSHIP = 4;
+
+    /** Asks a node to create a replica. */
+    public static final int CREATE_REPLICA = 5;
+
+    /** Asks a group's leader to change the group's replicas. */
+    public static final int CHANGE_REPLICAS = 6;
+
+    /** Asks a shard's leader to split the shard. */
+    public static final int SPLIT = 7;
+
+    /** Asks which slots a shard owns. */
+    public static final int OWNERSHIP = 8;
+
+    /** Asks how many slots fit into one merge chunk. */
+    public static final int MERGE_MEASURE = 9;
+
+    /** Asks the source shard of a merge to give away the slots of a merge chunk. */
+    public static final int MERGE_GIVE = 10;
+
+    /** Asks the source shard of a merge to send its merge chunk to the target shard. */
+    public static final int MERGE_ABSORB = 11;
+
+    /** Delivers a merge chunk to the target shard of a merge. */
+    public static final int MERGE_TAKE_IN = 12;
+
+    /** Asks the source shard of a merge to delete a merge chunk that has been delivered. */
+    public static final int MERGE_DROP = 13;
+
+    /** Asks a node to delete its replica of a shard that no longer exists. */
+    public static final int REMOVE_REPLICA = 14;
+
+    /** Asks a node for the index that its replica of a group has applied. */
+    public static final int APPLIED_INDEX = 15;
+
+    /** Sends a command to a shard's leader. */
+    public static final int WRITE = 16;
+
+    /** Sends a query to any replica of a shard. */
+    public static final int READ = 17;
+
+    /** Makes a shard reject all further ownership changes that expect a given epoch. */
+    public static final int FENCE_EPOCH = 18;
+
+    /** Announces that the calling node is closing. */
+    public static final int LEAVING = 19;
+
+    /** Asks a node for its replicas, the ends of their logs and the node's connections. */
+    public static final int SURVIVING_REPLICAS = 20;
+
+    /** Makes a replica continue as the only member of a group that has lost its majority. */
+    public static final int CONTINUE_ALONE = 21;
+
+    /** Asks a node to reserve memory for a new replica. */
+    public static final int RESERVE_MEMORY = 22;
+
+    /** Lists the accidentally founded clusters that have been abandoned. */
+    public static final int ABANDONED_CLUSTERS = 23;
+
+    /** Asks to join the cluster. */
+    public static final int JOIN = 24;
+
+    /** Asks for the changes of the catalog since a given revision. */
+    public static final int CATALOG_CHANGES = 25;
+
+    /** Sends an administrative request to the placement driver. */
+    public static final int ADMIN = 26;
+
+    /** Sends a node's load report to the placement driver. */
+    public static final int LOAD_REPORT = 27;
+
+    /** Sends a node's memory report to the placement driver. */
+    public static final int MEMORY_REPORT = 28;
+
+    /** Opens a checkpoint for a snapshot transfer. */
+    public static final int SNAPSHOT_OPEN = 32;
+
+    /** Reads one chunk of an open checkpoint. */
+    public static final int SNAPSHOT_READ = 33;
+
+    /** Ends a snapshot transfer and releases the checkpoint. */
+    public static final int SNAPSHOT_CLOSE = 34;
+
+    /** Prepares a shard's leader for an export. */
+    public static final int BACKUP_PREPARE = 40;
+
+    /** Pauses a shard's writes and captures its state for an export. */
+    public static final int BACKUP_FREEZE = 41;
+
+    /** Resumes a shard's writes after the capture. */
+    public static final int BACKUP_RELEASE = 42;
+
+    /** Reads the next block of entries of an export. */
+    public static final int BACKUP_FETCH = 43;
+
+    /** Ends an export and releases its resources. */
+    public static final int BACKUP_END = 44;
+
+    /** Runs a named function on the leader of a key's shard. */
+    public static final int CALL_FUNCTION = 48;
+
+    private RpcMethods() {}
+}
