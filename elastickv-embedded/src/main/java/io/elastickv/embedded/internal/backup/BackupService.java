@@ -207,8 +207,8 @@ public final class BackupService implements Backups, AutoCloseable {
     }
 
     /** Returns whether an export has captured or reserved the shard's state, in which case a checkpoint should wait. */
-    public boolean claims(int shard) {
-        return server != null && server.claims(shard);
+    public boolean isReserved(int shard) {
+        return server != null && server.isReserved(shard);
     }
 
     /** Ends the exports in progress. Call this method before the replicas are closed. Idempotent. */

@@ -263,7 +263,7 @@ final class ExportServer {
      * Returns whether an export has captured or reserved the shard's state, in which case no other capture should
      * start. Without reservations, a node that is always writing a checkpoint of some shard could never be exported.
      */
-    boolean claims(int shard) {
+    boolean isReserved(int shard) {
         Long until = reservedNanos.get(shard);
         if (until != null && System.nanoTime() - until < 0) {
             return true;

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -18,7 +18,7 @@ import java.util.Optional;
  * A copy of the entries that one shard stores for a small map. Unlike a capture, the copy takes time proportional to
  * the size of the map only, and it does not have to wait for a checkpoint to finish.
  */
-public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, List<Piece.Entry> entries)
+public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, List<MergeChunk.Entry> entries)
         implements CapturedState {
     /** This many entries can be copied in a few milliseconds, during which the event loop is blocked. */
     private static final int MAX_ENTRIES = 4_000;
@@ -44,7 +44,7 @@ public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, 
         if (keys.size() > MAX_ENTRIES) {
             return Optional.empty();
         }
-        List<Piece.Entry> entries = new ArrayList<>();
+        List<MergeChunk.Entry> entries = new ArrayList<>();
         long bytes = 0;
         for (byte[] key : keys) {
             StoredValue entry = Objects.requireNonNull(store.peek(KeySlot.of(key), key));
@@ -52,14 +52,14 @@ public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, 
             if (bytes > MAX_BYTES) {
                 return Optional.empty();
             }
-            entries.add(new Piece.Entry(key, entry));
+            entries.add(new MergeChunk.Entry(key, entry));
         }
         return Optional.of(new MapExcerpt(machine.appliedIndex(), slots, store.logTimeMillis(), entries));
     }
 
     @Override
     public boolean step(EntrySink sink) throws IOException {
-        for (Piece.Entry entry : entries) {
+        for (MergeChunk.Entry entry : entries) {
             byte[] key = entry.key();
             StoredValue stored = entry.value();
             byte[] value = stored.value();

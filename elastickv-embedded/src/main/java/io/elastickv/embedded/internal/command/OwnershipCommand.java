@@ -109,7 +109,7 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * @param last the last slot to take over
      * @param piece the merge chunk with the entries of the slots
      */
-    record AbsorbSlots(int from, long epoch, int first, int last, Piece piece) implements OwnershipCommand {
+    record AbsorbSlots(int from, long epoch, int first, int last, MergeChunk piece) implements OwnershipCommand {
 
         public AbsorbSlots {
             checkSlots(first, last);
@@ -131,7 +131,11 @@ public sealed interface OwnershipCommand extends Command.OnShard {
 
         static AbsorbSlots read(ByteReader in) {
             return new AbsorbSlots(
-                    in.getVarint(Integer.MAX_VALUE), in.getVarint(), Fields.slot(in), Fields.slot(in), Piece.read(in));
+                    in.getVarint(Integer.MAX_VALUE),
+                    in.getVarint(),
+                    Fields.slot(in),
+                    Fields.slot(in),
+                    MergeChunk.read(in));
         }
     }
 

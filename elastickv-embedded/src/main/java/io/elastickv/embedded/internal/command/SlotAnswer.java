@@ -14,7 +14,7 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
      * A page of a map's entries, and the position at which the next page starts. After the last page, {@code nextSlot}
      * is one more than the last slot that was read.
      */
-    record Entries(long count, List<Piece.Entry> entries, int nextSlot, byte[] afterKey) implements SlotAnswer {
+    record Entries(long count, List<MergeChunk.Entry> entries, int nextSlot, byte[] afterKey) implements SlotAnswer {
 
         @Override
         public int type() {
@@ -30,7 +30,7 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
         static Entries read(ByteReader in) {
             return new Entries(
                     in.getVarint(),
-                    in.getList(in.getCount(4), () -> new Piece.Entry(Fields.key(in), StoredValue.read(in))),
+                    in.getList(in.getCount(4), () -> new MergeChunk.Entry(Fields.key(in), StoredValue.read(in))),
                     in.getVarint(ScanPosition.SLOTS),
                     Fields.key(in));
         }

@@ -109,7 +109,7 @@ final class Bootstrap {
                 storage.directory().saveLayout(formed);
             }
             registerMembers(formed);
-            CatalogState known = placement.atTheStart(formed);
+            CatalogState known = placement.initialCatalog(formed);
             if (recovered != null) {
                 IgnoredSettings.of(config, formed.shards(), known.settings().replicationFactor())
                         .forEach(ignored -> LOG.warn("node {}: {}", config.name(), ignored));
@@ -118,7 +118,7 @@ final class Bootstrap {
             if (storage != null) {
                 start(storage.replicas(), created, known, recovered == null);
                 // Delay the warm-up so that it does not slow down startup. Short-lived nodes skip it entirely.
-                threads.after(WARM_UP_DELAY_NANOS, () -> SplitWarmUp.soon(config, threads.births()));
+                threads.after(WARM_UP_DELAY_NANOS, () -> SplitWarmUp.soon(config, threads.splits()));
             }
             return known;
         } catch (RuntimeException e) {
@@ -145,13 +145,13 @@ final class Bootstrap {
         router.addShard(
                 new Claim(catalog.id(), catalog.epoch(), catalog.slots(), catalog.replicas()),
                 loopOf.apply(catalog.id()));
-        router.onChange(table -> membership.members().tellRoutes());
+        router.onChange(table -> membership.members().publishRoutes());
         membership.members().open(formed, router::route);
         List<Claim> claims = new ArrayList<>(CatalogFollower.claims(known, membership.members()));
         // The logs may contain splits that the saved copy of the catalog lacks.
         created.forEach(host -> claims.addAll(ownClaims(host)));
         router.open(claims, loopOf);
-        membership.members().tellRoutes();
+        membership.members().publishRoutes();
     }
 
     private List<Claim> ownClaims(ShardHost host) {

@@ -20,11 +20,11 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.Callbacks;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.InterruptFlag;
+import io.elastickv.embedded.internal.node.base.JumpFilteringClock;
 import io.elastickv.embedded.internal.node.base.MajorityClock;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeLoops;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
-import io.elastickv.embedded.internal.node.base.PatientClock;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
 import io.elastickv.embedded.internal.node.base.Throttle;
@@ -135,7 +135,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 config.calls().maxOperations(),
                 config.calls().maxOperationBytes());
         // If a route is stale, send this node's status. Peers with a newer catalog respond with their changes.
-        Throttle asksOthers = new Throttle(this::tellStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
+        Throttle asksOthers = new Throttle(this::broadcastStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
         Coordinators coordinators = new Coordinators(config.wallMillis());
         this.store = new Store(
@@ -144,10 +144,10 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         // Placement measurements must not be affected when the system clock is set.
         SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);
         this.peers = new Peers(config.name(), steady);
-        this.clock = new MajorityClock(new PatientClock(config.wallMillis(), steady), steady);
+        this.clock = new MajorityClock(new JumpFilteringClock(config.wallMillis(), steady), steady);
         this.loops = new NodeLoops(config, log, clock, channel, callbacks.completing());
         this.leaders = new LeaderTracker(
-                config.name(), router, peers, shards, events, this::membersCommitted, this::tellStatusSoon);
+                config.name(), router, peers, shards, events, this::membersCommitted, this::broadcastStatusSoon);
         NodeContext context =
                 new NodeContext(config, directory, channel, router, peers, shards, threads, events, version);
         ShardMembers members = new ShardMembers();
@@ -159,7 +159,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 storage == null ? null : storage.reservations(),
                 members,
                 lifecycle::isOpen,
-                this::tellStatus,
+                this::broadcastStatus,
                 this::refuse);
 
         this.backups = new BackupService(new BackupService.Node(
@@ -192,8 +192,8 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 membership,
                 control,
                 callbacks.executor(),
-                this::tellStatus,
-                entry::comeBack);
+                this::broadcastStatus,
+                entry::rejoin);
         this.gossip = new Gossip(
                 context,
                 directory == null ? "" : directory.nodeId(),
@@ -214,7 +214,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 control,
                 new ReadinessCheck(config.name(), placement.catalog()::state, router, control),
                 lifecycle::failure,
-                this::tellStatusSoon);
+                this::broadcastStatusSoon);
         if (storage != null) {
             new HistoryKeeper(context, store, storage.memory(), clock).begin();
         }
@@ -265,7 +265,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         }
         enterCluster();
         abandonment.begin();
-        threads.everyEvenIfBlocked(STATUS_MILLIS, false, this::tellStatus);
+        threads.everyEvenIfBlocked(STATUS_MILLIS, false, this::broadcastStatus);
         new Evictor(shards.values(), threads.readers(), clock, System::nanoTime).begin(threads, lifecycle::isOpen);
         new SessionKeeper(shards.values(), version, ReplicaGroup::clockMillis).begin(threads);
         callbacks.begin(threads);
@@ -280,9 +280,9 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
             directory.onDescriptorShortage(() -> threads.runEssentialTasksWhile(directory::isWaitingForDescriptor));
             directory.waitForDescriptors(true);
             router.fullNodes().watchDescriptors(name(), directory::isWaitingForDescriptor);
-            storage.begin(backups::claims, this::failNode, full -> {
+            storage.begin(backups::isReserved, this::failNode, full -> {
                 router.fullNodes().set(name(), full);
-                tellStatus();
+                broadcastStatus();
             });
         }
         threads.startPeriodicTasks();
@@ -324,7 +324,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 lifecycle.open();
             });
             lifecycle.settle();
-            tellStatus();
+            broadcastStatus();
         } catch (RuntimeException e) {
             LOG.error("node {} cannot participate in the cluster", name(), e);
             failNode(String.valueOf(e.getMessage()));
@@ -351,7 +351,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         logReachability(peer, reachable);
         groups.peerReachable(peer, reachable);
         if (reachable) {
-            tellStatusSoon();
+            broadcastStatusSoon();
             events.fire(new ClusterEvent.NodeReachable(peer));
         } else {
             clock.lost(peer);
@@ -362,18 +362,18 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     }
 
     @Override
-    public void strangerHeard(PeerAddress stranger) {
+    public void foreignNodeSeen(PeerAddress stranger) {
         OtherClusters others = otherClusters;
         if (others != null && lifecycle.isOpen()) {
-            threads.control(() -> threads.acting()
-                    .execute(() ->
-                            others.heard(stranger, channel.discovered().others().contains(stranger), entry.hello())));
+            threads.control(() -> threads.driverRequests()
+                    .execute(() -> others.onForeignNode(
+                            stranger, channel.discovered().others().contains(stranger), entry.hello())));
         }
     }
 
     /** If two processes run with copies of the same directory, stops the process whose address has changed. */
     @Override
-    public void twinHeard(PeerAddress twin) {
+    public void duplicateNodeSeen(PeerAddress twin) {
         ClusterLayout layout = membership.layout();
         if (layout != null
                 && layout.member(name())
@@ -406,14 +406,14 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         membership.committed(group, committed);
     }
 
-    private void tellStatus() {
+    private void broadcastStatus() {
         if (lifecycle.isOpen()) {
-            gossip.tell();
+            gossip.broadcast();
         }
     }
 
-    private void tellStatusSoon() {
-        threads.control(this::tellStatus);
+    private void broadcastStatusSoon() {
+        threads.control(this::broadcastStatus);
     }
 
     /** Stops serving. Every later request fails with {@code reason}. */
@@ -501,12 +501,12 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
 
     @Override
     public void awaitReady(Duration timeout) {
-        lifecycle.awaitReady(timeout, entry::problem, this::hindrance);
+        lifecycle.awaitReady(timeout, entry::problem, this::readinessProblem);
     }
 
-    private @Nullable String hindrance() {
-        String hindrance =
-                membership.hindrance(view.shards(), placement.catalog().state().revision());
+    private @Nullable String readinessProblem() {
+        String hindrance = membership.readinessProblem(
+                view.shards(), placement.catalog().state().revision());
         return hindrance == null ? null : entry.withRefusals(hindrance);
     }
 

@@ -85,7 +85,7 @@ public final class NodeStorage implements AutoCloseable {
         this.splitOffs = new SplitOffs();
         splitOffs.onSplit(new SplitListener() {
             @Override
-            public void onShardBorn(Owner child, Owner parent) {
+            public void onShardCreated(Owner child, Owner parent) {
                 router.learn(List.of(child.claim(), parent.claim()));
             }
 
@@ -116,7 +116,7 @@ public final class NodeStorage implements AutoCloseable {
                         splitOffs),
                 checkpoints::require,
                 splitOffs,
-                new LocalReplicas.Workers(threads.readers(), threads.background(), threads.births()),
+                new LocalReplicas.Workers(threads.readers(), threads.background(), threads.splits()),
                 System::nanoTime);
     }
 
@@ -199,15 +199,15 @@ public final class NodeStorage implements AutoCloseable {
                 full.accept(memory.isFull());
             }
         });
-        checkpoints.spare(excluded);
+        checkpoints.excludeWhile(excluded);
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, checkpoints::poll);
-        threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, replicas::lookAfterSplits);
+        threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, replicas::checkChildren);
         threads.everyUnlessIdle(
                 NodeCheckpoints.POLL_MILLIS,
                 new SplitCleanup(self, this::states, threads.readers(), System::nanoTime)::poll);
-        threads.everyUnlessIdle(REPAIR_MILLIS, replicas::reviveFailed);
+        threads.everyUnlessIdle(REPAIR_MILLIS, replicas::reopenFailed);
         threads.every(LOCK_RENEWAL_MILLIS, () -> {
-            String why = directory.defend();
+            String why = directory.renewLock();
             if (why != null) {
                 lost.accept(why);
             }

@@ -18,7 +18,7 @@ final class Answers {
         this.groupId = groupId;
     }
 
-    void tell(Runnable answer) {
+    void deliver(Runnable answer) {
         try {
             answer.run();
         } catch (RuntimeException | Error e) {

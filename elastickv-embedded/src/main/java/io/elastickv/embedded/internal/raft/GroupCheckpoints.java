@@ -81,7 +81,7 @@ final class GroupCheckpoints {
     /** Captures the current state and writes it as a checkpoint on the {@code background} executor. */
     void save(long index, long term, Configuration configuration, Executor background, CheckpointCallback callback) {
         if (writing != null || incoming != null) {
-            answers.tell(() -> callback.failed(new IllegalStateException(
+            answers.deliver(() -> callback.failed(new IllegalStateException(
                     GroupName.of(groupId) + ": a checkpoint is being written or installed already")));
             return;
         }
@@ -89,7 +89,7 @@ final class GroupCheckpoints {
         try {
             capture = snapshots.capture(index, term, configuration);
         } catch (RuntimeException | Error e) {
-            answers.tell(() -> callback.failed(e));
+            answers.deliver(() -> callback.failed(e));
             return;
         }
         writing = capture;
@@ -99,7 +99,7 @@ final class GroupCheckpoints {
         } catch (RuntimeException | Error e) { // The task was rejected, or no thread could be created.
             capture.close();
             writing = null;
-            answers.tell(() -> callback.failed(e));
+            answers.deliver(() -> callback.failed(e));
         }
     }
 
@@ -119,7 +119,7 @@ final class GroupCheckpoints {
         writing = null;
         kept = List.copyOf(now);
         bytesSinceNewest -= coveredBytes;
-        answers.tell(() -> callback.saved(now.get(0)));
+        answers.deliver(() -> callback.saved(now.get(0)));
         if (!closed) {
             onChange.run();
         }
@@ -127,7 +127,7 @@ final class GroupCheckpoints {
 
     private void notWritten(Throwable cause, CheckpointCallback callback) {
         writing = null;
-        answers.tell(() -> callback.failed(cause));
+        answers.deliver(() -> callback.failed(cause));
         if (!closed) {
             onChange.run();
         }

@@ -48,7 +48,7 @@ public interface GroupSnapshots {
      * just fetched, a snapshot from this replica. Returns {@link Long#MAX_VALUE} if there are no such replicas. May be
      * called from any thread.
      */
-    long leasedIndex();
+    long pinnedIndex();
 
     /**
      * Records that the replica on {@code node} is replicating this leader's log again. The log need not be retained any

@@ -94,7 +94,7 @@ final class LeaderPreference {
     }
 
     /** Campaigns like {@link #campaign}, but with the shorter retry delays for a group that a split has created. */
-    void campaignAtBirth(long nowNanos) {
+    void campaignAfterSplit(long nowNanos) {
         pauseNanos = PAUSE_AFTER_SPLIT_NANOS;
         longestPauseNanos = LONGEST_PAUSE_AFTER_SPLIT_NANOS;
         campaign(nowNanos);

@@ -103,25 +103,25 @@ public final class Leadership {
 
     /**
      * Immediately becomes the leader for the first term of a group that a split has just created. If that term was not
-     * assigned to this replica, campaigns like {@link #campaignAtBirth()}. This method may be called only in the
+     * assigned to this replica, campaigns like {@link #campaignAfterSplit()}. This method may be called only in the
      * process that, as the parent shard's leader, appended the split entry.
      */
-    public void leadAtBirth() {
+    public void leadAfterSplit() {
         if (!group.serves()) {
             return;
         }
         group.guarded(() -> {
-            if (!core.leadAtBirth()) {
-                preference.campaignAtBirth(group.loop().nowNanos());
+            if (!core.leadAfterSplit()) {
+                preference.campaignAfterSplit(group.loop().nowNanos());
             }
         });
         campaignWhenDue();
     }
 
     /** Notifies the first leader of a group that a split has just created that this replica exists. */
-    public void greetAtBirth() {
+    public void announceAfterSplit() {
         if (group.serves()) {
-            group.guarded(core::greetAtBirth);
+            group.guarded(core::announceAfterSplit);
         }
     }
 
@@ -130,9 +130,9 @@ public final class Leadership {
      * has just created calls this method, because requests are waiting and the other replicas are created at about the
      * same time.
      */
-    public void campaignAtBirth() {
+    public void campaignAfterSplit() {
         if (group.serves()) {
-            group.guarded(() -> preference.campaignAtBirth(group.loop().nowNanos()));
+            group.guarded(() -> preference.campaignAfterSplit(group.loop().nowNanos()));
             campaignWhenDue();
         }
     }

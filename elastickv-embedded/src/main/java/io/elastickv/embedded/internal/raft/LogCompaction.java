@@ -72,7 +72,7 @@ final class LogCompaction {
                 }
             }
         }
-        return Math.min(floor, snapshots.leasedIndex());
+        return Math.min(floor, snapshots.pinnedIndex());
     }
 
     /**

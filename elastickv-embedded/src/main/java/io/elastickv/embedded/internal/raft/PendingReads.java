@@ -59,7 +59,7 @@ final class PendingReads {
         Asked reads = asked.remove(readFailed.context());
         if (reads != null) {
             for (ReadCallback callback : reads.callbacks()) {
-                answers.tell(() -> callback.failed(Refusal.NOT_LEADER, leaderHint));
+                answers.deliver(() -> callback.failed(Refusal.NOT_LEADER, leaderHint));
             }
         }
     }
@@ -95,7 +95,7 @@ final class PendingReads {
         asked.clear();
         waitingToApply.clear();
         for (ReadCallback callback : reads) {
-            answers.tell(() -> callback.failed(Refusal.FAILED, null));
+            answers.deliver(() -> callback.failed(Refusal.FAILED, null));
         }
     }
 }

@@ -68,9 +68,9 @@ final class ProposalQueue {
                 if (outcome instanceof Proposal.Accepted accepted) {
                     accepted(accepted.firstIndex() + i - from, accepted.term(), callback);
                 } else if (outcome instanceof Proposal.NotLeader notLeader) {
-                    answers.tell(() -> callback.notProposed(Refusal.NOT_LEADER, node(notLeader.leaderHint())));
+                    answers.deliver(() -> callback.notProposed(Refusal.NOT_LEADER, node(notLeader.leaderHint())));
                 } else {
-                    answers.tell(() -> callback.notProposed(Refusal.OVERLOADED, null));
+                    answers.deliver(() -> callback.notProposed(Refusal.OVERLOADED, null));
                 }
             }
             from = to;
@@ -115,7 +115,7 @@ final class ProposalQueue {
             lost.addFirst(last);
             pending.pollLast();
         }
-        lost.forEach(one -> answers.tell(one.callback::unknown));
+        lost.forEach(one -> answers.deliver(one.callback::unknown));
     }
 
     /**
@@ -126,7 +126,7 @@ final class ProposalQueue {
         Pending head;
         while ((head = pending.peek()) != null && head.index <= index) {
             pending.poll();
-            answers.tell(head.callback::unknown);
+            answers.deliver(head.callback::unknown);
         }
     }
 
@@ -137,11 +137,11 @@ final class ProposalQueue {
         ArrayList<Proposed> refused = waiting;
         waiting = new ArrayList<>();
         for (Proposed proposed : refused) {
-            answers.tell(() -> proposed.callback.notProposed(Refusal.FAILED, null));
+            answers.deliver(() -> proposed.callback.notProposed(Refusal.FAILED, null));
         }
         Pending head;
         while ((head = pending.poll()) != null) {
-            answers.tell(head.callback::unknown);
+            answers.deliver(head.callback::unknown);
         }
     }
 }

@@ -485,7 +485,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
 
     private void runProgressWaiters() {
         while (!progressWaiters.isEmpty()) {
-            answers.tell(progressWaiters.remove());
+            answers.deliver(progressWaiters.remove());
         }
     }
 
@@ -643,7 +643,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         }
         publisher.publishFailure();
         release();
-        answers.tell(() -> {
+        answers.deliver(() -> {
             // Logging comes last because it may run out of memory.
             LOG.error("{}: {}; this replica has stopped serving", GroupName.of(groupId), reason, cause);
             listener.failed(groupId, reason, cause);

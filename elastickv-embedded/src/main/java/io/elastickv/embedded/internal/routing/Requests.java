@@ -61,7 +61,7 @@ final class Requests {
     /** Writes to whoever owns {@code slot}; by {@link #whenOpen}. */
     void write(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
         TransactionId own = command instanceof TransactionCommand step ? step.id() : null;
-        new Unblocking<>(
+        new BlockedRequests<>(
                         router,
                         deadlineNanos,
                         own,
@@ -91,7 +91,7 @@ final class Requests {
             ReadConsistency consistency,
             long deadlineNanos,
             Completion<QueryResult> completion) {
-        new Unblocking<>(
+        new BlockedRequests<>(
                         router,
                         deadlineNanos,
                         null,
@@ -150,7 +150,7 @@ final class Requests {
                 new ShardOperation.Read(
                         ShardOperation.NO_SLOT, dividedBy, query, 0, System.nanoTime(), deadlineNanos, told),
                 0);
-        new Unblocking<>(router, deadlineNanos, null, send, completion).send();
+        new BlockedRequests<>(router, deadlineNanos, null, send, completion).send();
     }
 
     private void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {

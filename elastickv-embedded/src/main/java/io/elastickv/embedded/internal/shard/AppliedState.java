@@ -22,7 +22,7 @@ final class AppliedState {
      */
     final long versionOffset;
 
-    final @Nullable GivenPiece given;
+    final @Nullable GivenChunk given;
     final SystemState system;
     final SystemExecutor executor;
     final QueryExecutor queries;
@@ -30,7 +30,7 @@ final class AppliedState {
     /**
      * The parts of a merge chunk that have arrived since the last change of ownership. Used on the apply thread only.
      */
-    ArrivingPiece arriving = ArrivingPiece.NOTHING;
+    ArrivingChunk arriving = ArrivingChunk.NOTHING;
 
     /**
      * Creates a state.
@@ -45,7 +45,7 @@ final class AppliedState {
             SessionTable sessions,
             LoadMeter meter,
             long versionOffset,
-            @Nullable GivenPiece given,
+            @Nullable GivenChunk given,
             @Nullable SystemState before) {
         this.epoch = epoch;
         this.owned = owned;
@@ -88,8 +88,8 @@ final class AppliedState {
         }
     }
 
-    /** See {@link ShardStateMachine#tidyUp}. */
-    boolean tidyUp(int entries) {
+    /** See {@link ShardStateMachine#moveSplitEntries}. */
+    boolean moveSplitEntries(int entries) {
         boolean more = given != null && given.store().moveEntries(entries);
         return store.moveEntries(entries) || more;
     }

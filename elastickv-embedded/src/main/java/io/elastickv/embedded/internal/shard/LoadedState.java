@@ -54,7 +54,7 @@ public final class LoadedState implements AutoCloseable {
                 remembered.sessions(),
                 meter,
                 manifest.versionOffset(),
-                slots == null || given == null ? null : new GivenPiece(slots, given),
+                slots == null || given == null ? null : new GivenChunk(slots, given),
                 null);
         state.arriving = remembered.arriving();
         return state;

@@ -4,8 +4,8 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.LossMarker;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
-import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.RestoreMarker;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.storage.ShardStore;
@@ -134,9 +134,9 @@ final class OwnershipExecutor {
 
     private CommandResult give(AppliedState present, long index, OwnershipCommand.GiveSlots give) {
         SlotRanges owned = present.owned;
-        GivenPiece before = present.given;
+        GivenChunk before = present.given;
         GivenSlots slots =
-                GivenPiece.of(give.epoch(), give.first(), give.last(), give.to(), index + present.versionOffset);
+                GivenChunk.of(give.epoch(), give.first(), give.last(), give.to(), index + present.versionOffset);
         if (before != null) {
             return isSame(before.slots(), slots) ? DONE : new CommandResult.WrongShard(present.epoch);
         }
@@ -159,7 +159,7 @@ final class OwnershipExecutor {
                 present.sessions,
                 meter,
                 present.versionOffset,
-                new GivenPiece(slots, present.store),
+                new GivenChunk(slots, present.store),
                 present.system));
         meter.cover(all ? give.last() : left.first(), owned.last());
         host.ownerChanged(machine);
@@ -193,7 +193,7 @@ final class OwnershipExecutor {
         if (answer != null) {
             return answer;
         }
-        ArrivingPiece arriving = present.arriving.with(part);
+        ArrivingChunk arriving = present.arriving.with(part);
         if (arriving == null) {
             return new CommandResult.WrongShard(present.epoch);
         }
@@ -210,7 +210,7 @@ final class OwnershipExecutor {
             return answer;
         }
         SlotRanges owned = present.owned;
-        Piece piece = absorb.piece();
+        MergeChunk piece = absorb.piece();
         ShardStore wider = present.store.widen(absorb.last());
         long offset = Math.max(present.versionOffset, piece.versionFloor() - index);
         // Readers keep seeing the old ownership until all entries of the chunk are stored.
@@ -218,7 +218,7 @@ final class OwnershipExecutor {
                 present.epoch, owned, wider, present.sessions, meter, present.versionOffset, null, present.system));
         long time = Math.max(now, piece.logTimeMillis());
         wider.advanceTime(time);
-        for (Piece.Entry entry : piece.entries()) {
+        for (MergeChunk.Entry entry : piece.entries()) {
             int slot = KeySlot.of(entry.key());
             if (slot < absorb.first() || slot > absorb.last()) {
                 throw new IllegalStateException("shard " + machine.shardId() + ": found an entry of slot " + slot
@@ -283,7 +283,7 @@ final class OwnershipExecutor {
     }
 
     private CommandResult drop(AppliedState present, OwnershipCommand.DropSlots drop) {
-        GivenPiece given = present.given;
+        GivenChunk given = present.given;
         if (given == null) {
             return DONE;
         }

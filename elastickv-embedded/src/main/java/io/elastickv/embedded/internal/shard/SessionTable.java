@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.shard.SessionStore.Captured;
 import io.elastickv.embedded.internal.shard.SessionStore.Session;
 import java.util.ArrayList;
@@ -197,12 +197,13 @@ final class SessionTable {
     }
 
     /** Converts captured sessions to the form that {@link #absorb} accepts. */
-    static List<Piece.Session> export(List<Captured> all) {
-        List<Piece.Session> exported = new ArrayList<>(all.size());
+    static List<MergeChunk.Session> export(List<Captured> all) {
+        List<MergeChunk.Session> exported = new ArrayList<>(all.size());
         for (Captured captured : all) {
-            List<Piece.Result> results = new ArrayList<>();
-            captured.results().forEach((sequence, result, order) -> results.add(new Piece.Result(sequence, result)));
-            exported.add(new Piece.Session(
+            List<MergeChunk.Result> results = new ArrayList<>();
+            captured.results()
+                    .forEach((sequence, result, order) -> results.add(new MergeChunk.Result(sequence, result)));
+            exported.add(new MergeChunk.Session(
                     captured.id(), captured.results().lastUseMillis, captured.results().floor, results));
         }
         return exported;
@@ -220,11 +221,11 @@ final class SessionTable {
      *
      * @param nowMillis the log time, which must not be earlier than the other shard's log time
      */
-    void absorb(List<Piece.Session> others, long nowMillis) {
+    void absorb(List<MergeChunk.Session> others, long nowMillis) {
         boolean full = hasClosedActiveSession(sessions.lastClosedMillis(), nowMillis);
         Set<Long> known = new HashSet<>();
         boolean fullThere = false;
-        for (Piece.Session other : others) {
+        for (MergeChunk.Session other : others) {
             known.add(other.id());
             fullThere |= other.id() == SessionStore.CLOSED && hasClosedActiveSession(other.lastUseMillis(), nowMillis);
         }
@@ -235,7 +236,7 @@ final class SessionTable {
                 }
             }
         }
-        for (Piece.Session other : others) {
+        for (MergeChunk.Session other : others) {
             Session session = sessions.use(other.id());
             if (other.id() == SessionStore.CLOSED || (session == null && full)) {
                 sessions.closedElsewhere(other.lastUseMillis());
@@ -246,7 +247,7 @@ final class SessionTable {
             }
             sessions.raiseFloor(session, other.floor());
             sessions.used(session, other.lastUseMillis());
-            for (Piece.Result result : other.results()) {
+            for (MergeChunk.Result result : other.results()) {
                 if (result.sequence() >= session.results().floor
                         && session.results().get(result.sequence()) == null) {
                     keep(session, result.sequence(), result.result());

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A flag (0 or 1) for whether a log entry has set the {@link SessionLimits}, followed by the limits if it has.
- *   <li>The number of buffered merge chunk parts (see {@link ArrivingPiece}), followed by each part's length and bytes.
+ *   <li>The number of buffered merge chunk parts (see {@link ArrivingChunk}), followed by each part's length and bytes.
  * </ul>
  *
  * <p>The sessions follow, least recently used first. Each session consists of its ID, its time of last use, its floor,
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class SessionsPart implements CheckpointSource.Part {
 
     /** The contents of a sessions file. */
-    record Contents(SessionTable sessions, ArrivingPiece arriving) {}
+    record Contents(SessionTable sessions, ArrivingChunk arriving) {}
 
     /** The format version that has the limits and the merge chunk parts before the sessions. */
     private static final int VERSION = 2;
@@ -51,7 +51,7 @@ final class SessionsPart implements CheckpointSource.Part {
     private final @Nullable SessionLimits limits;
     private final int version;
 
-    private volatile ArrivingPiece arriving;
+    private volatile ArrivingChunk arriving;
     private volatile List<SessionStore.Captured> sessions;
     /** The index of the next session to write. Used only by the thread that writes the checkpoint. */
     private int next;
@@ -64,7 +64,7 @@ final class SessionsPart implements CheckpointSource.Part {
             long index,
             List<SessionStore.Captured> sessions,
             @Nullable SessionLimits limits,
-            ArrivingPiece arriving) {
+            ArrivingChunk arriving) {
         this.limits = limits;
         this.arriving = arriving;
         this.version = limits == null && arriving.parts().isEmpty() ? 1 : VERSION;
@@ -125,7 +125,7 @@ final class SessionsPart implements CheckpointSource.Part {
     @Override
     public void release() {
         sessions = List.of();
-        arriving = ArrivingPiece.NOTHING;
+        arriving = ArrivingChunk.NOTHING;
     }
 
     private void begin(List<OwnershipCommand.AbsorbPart> parts, CheckpointOutput out) throws IOException {
@@ -149,7 +149,7 @@ final class SessionsPart implements CheckpointSource.Part {
         }
     }
 
-    private static ArrivingPiece readArriving(CheckpointInput in) throws IOException {
+    private static ArrivingChunk readArriving(CheckpointInput in) throws IOException {
         List<OwnershipCommand.AbsorbPart> parts = new ArrayList<>();
         for (long count = in.getVarint(); count > 0; count--) {
             byte[] encoded = in.getBytes(in.getLength(CommandLimits.MAX_COMMAND_BYTES));
@@ -158,7 +158,7 @@ final class SessionsPart implements CheckpointSource.Part {
             }
             parts.add(part);
         }
-        return new ArrivingPiece(parts);
+        return new ArrivingChunk(parts);
     }
 
     private static SessionLimits readLimits(CheckpointInput in) throws IOException {
@@ -207,7 +207,7 @@ final class SessionsPart implements CheckpointSource.Part {
         }
         boolean limited = version == VERSION && in.getNumber(1) == 1;
         SessionLimits limits = limited ? readLimits(in) : first;
-        ArrivingPiece arriving = version == VERSION ? readArriving(in) : ArrivingPiece.NOTHING;
+        ArrivingChunk arriving = version == VERSION ? readArriving(in) : ArrivingChunk.NOTHING;
         SessionTable table = new SessionTable(limits, limited);
         while (in.hasMore()) {
             long id = in.getNumber(Long.MAX_VALUE);

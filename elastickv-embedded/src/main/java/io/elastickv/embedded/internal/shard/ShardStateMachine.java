@@ -5,7 +5,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
-import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.SlotQuery;
@@ -149,7 +149,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         ShardStore store = present.store;
         SessionTable sessions = present.sessions;
         store.beginCommand(index);
-        GivenPiece given = present.given;
+        GivenChunk given = present.given;
         if (given != null) {
             given.store().beginCommand(index);
         }
@@ -225,8 +225,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * @param entries the maximum number of entries to move; each takes one or two microseconds
      * @return whether more entries remain
      */
-    public boolean tidyUp(int entries) {
-        return state.tidyUp(entries);
+    public boolean moveSplitEntries(int entries) {
+        return state.moveSplitEntries(entries);
     }
 
     /**
@@ -395,7 +395,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /** Captures the sessions. Must be called on the apply thread, but any thread may call the returned supplier. */
-    public Supplier<List<Piece.Session>> sessions() {
+    public Supplier<List<MergeChunk.Session>> sessions() {
         List<SessionStore.Captured> captured = state.sessions.capture();
         return () -> SessionTable.export(captured);
     }
@@ -407,9 +407,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * @param sessions the sessions to include; see {@link #sessions}
      * @return the chunk, or null if the shard stores no slots that were handed over in that epoch
      */
-    public @Nullable Piece readGiven(long epoch, List<Piece.Session> sessions) {
+    public @Nullable MergeChunk readGiven(long epoch, List<MergeChunk.Session> sessions) {
         AppliedState present = state;
-        GivenPiece given = present.given;
+        GivenChunk given = present.given;
         // Use the current log time rather than the time of the handover, because sessions may have been closed since.
         return given == null || given.slots().epoch() != epoch
                 ? null
@@ -428,7 +428,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     public int measure(int upTo, long bytes, long mostBytes) {
         return read(present -> present.owned.isEmpty()
                 ? -1
-                : PieceReader.measure(
+                : ChunkReader.measure(
                         present.store, present.owned.first(), Math.min(upTo, present.owned.last()), bytes, mostBytes));
     }
 

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.embedded.internal.command.Blocker;
-import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.SlotAnswer;
@@ -78,7 +78,7 @@ final class SlotQueries {
     }
 
     private static SlotAnswer.Entries entries(ShardStore store, SlotQuery.Entries query, int last, long now) {
-        List<Piece.Entry> found = new ArrayList<>();
+        List<MergeChunk.Entry> found = new ArrayList<>();
         long count = 0;
         long bytes = 0;
         KeyIndex index = store.index();
@@ -94,7 +94,7 @@ final class SlotQueries {
                     continue;
                 }
                 if (query.detail() != Detail.COUNT) {
-                    found.add(new Piece.Entry(key, value));
+                    found.add(new MergeChunk.Entry(key, value));
                     bytes += key.length + value.value().length;
                 }
                 if (++count == COUNTED_ENTRIES || found.size() == PAGE_ENTRIES || bytes >= PAGE_BYTES) {

@@ -40,7 +40,7 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
             StoreCapture store,
             List<SessionStore.Captured> sessions,
             @Nullable SessionLimits limits,
-            ArrivingPiece arriving,
+            ArrivingChunk arriving,
             long versionOffset,
             @Nullable GivenSlots given,
             @Nullable StoreCapture givenStore) {

@@ -4,7 +4,7 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
-import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.ShardStore;
@@ -97,14 +97,14 @@ public final class SystemEntries {
 
     /** Removes the callers' entries. There is neither an intent nor history then. */
     public void clearOthers() {
-        List<Piece.Entry> kept = keys(
+        List<MergeChunk.Entry> kept = keys(
                         ReservedKeys.FEED,
                         ReservedKeys.HISTORY_LIMITS,
                         ReservedKeys.QUEUE,
                         ReservedKeys.COMMIT,
                         ReservedKeys.ABORT)
                 .stream()
-                .map(key -> new Piece.Entry(key, Objects.requireNonNull(store.peek(KeySlot.of(key), key))))
+                .map(key -> new MergeChunk.Entry(key, Objects.requireNonNull(store.peek(KeySlot.of(key), key))))
                 .toList();
         store.clear();
         kept.forEach(entry -> write(entry.key(), entry.value()));

@@ -41,8 +41,8 @@ public interface ChannelListener {
      * Called when a node of another cluster sends frames to this node. Repeated periodically while the frames keep
      * arriving.
      */
-    default void strangerHeard(PeerAddress address) {}
+    default void foreignNodeSeen(PeerAddress address) {}
 
     /** Called for each frame from another process that takes part in the cluster under this node's name. */
-    default void twinHeard(PeerAddress address) {}
+    default void duplicateNodeSeen(PeerAddress address) {}
 }

@@ -162,7 +162,7 @@ final class FrameReceiver implements NodeTcp.Listener {
                         from,
                         clusterIdText(received.clusterHigh(), received.clusterLow()),
                         clusterIdText(clusterId.high(), clusterId.low()));
-                listener.strangerHeard(arrivedOver.peerAddress);
+                listener.foreignNodeSeen(arrivedOver.peerAddress);
             }
             return;
         }
@@ -183,7 +183,7 @@ final class FrameReceiver implements NodeTcp.Listener {
                 && received.incarnation() != ownIncarnation
                 && !received.storageless()
                 && (received.clusterHigh() | received.clusterLow()) != 0) {
-            listener.twinHeard(link.peerAddress);
+            listener.duplicateNodeSeen(link.peerAddress);
         }
         if (sender == LinkTable.Sender.NEW) {
             link.failAll();

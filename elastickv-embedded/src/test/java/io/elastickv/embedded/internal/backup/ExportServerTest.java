@@ -329,11 +329,11 @@ class ExportServerTest {
 
     @Test
     void theStateIsClaimedFromTheFirstQuestionUntilItIsWritten() {
-        assertThat(server.claims(SHARD)).isFalse();
+        assertThat(server.isReserved(SHARD)).isFalse();
         busy = true;
         ask(RpcMethods.BACKUP_PREPARE, 0);
-        assertThat(server.claims(SHARD)).as("reserved, though it is busy").isTrue();
-        assertThat(server.claims(SHARD + 1)).isFalse();
+        assertThat(server.isReserved(SHARD)).as("reserved, though it is busy").isTrue();
+        assertThat(server.isReserved(SHARD + 1)).isFalse();
     }
 
     @Test
@@ -344,19 +344,19 @@ class ExportServerTest {
         cut();
         write();
         ask(RpcMethods.BACKUP_END, 0);
-        assertThat(server.claims(SHARD)).isFalse();
+        assertThat(server.isReserved(SHARD)).isFalse();
         await().pollInSameThread().until(() -> {
             ask(RpcMethods.BACKUP_PREPARE, 0);
-            return server.claims(SHARD);
+            return server.isReserved(SHARD);
         });
     }
 
     @Test
     void theStateIsClaimedWhileItIsHeld() {
         cut();
-        assertThat(server.claims(SHARD)).isTrue();
+        assertThat(server.isReserved(SHARD)).isTrue();
         write();
-        assertThat(server.claims(SHARD)).isFalse();
+        assertThat(server.isReserved(SHARD)).isFalse();
     }
 
     @Test

@@ -9,24 +9,27 @@ import org.junit.jupiter.api.Test;
 
 class PiecePartsTest {
 
-    private static Piece piece(int entries, int valueBytes, int results) {
-        List<Piece.Entry> all = new ArrayList<>();
+    private static MergeChunk piece(int entries, int valueBytes, int results) {
+        List<MergeChunk.Entry> all = new ArrayList<>();
         for (int i = 0; i < entries; i++) {
-            all.add(new Piece.Entry(Samples.b("k" + i), new StoredValue(new byte[valueBytes], i, 0)));
+            all.add(new MergeChunk.Entry(Samples.b("k" + i), new StoredValue(new byte[valueBytes], i, 0)));
         }
-        List<Piece.Result> remembered = new ArrayList<>();
+        List<MergeChunk.Result> remembered = new ArrayList<>();
         for (int i = 0; i < results; i++) {
-            remembered.add(new Piece.Result(
+            remembered.add(new MergeChunk.Result(
                     i + 5, new CommandResult.Written(true, i, new StoredValue(new byte[valueBytes], i, 0))));
         }
-        return new Piece(
-                7, 300, all, List.of(new Piece.Session(0, 3, 0, List.of()), new Piece.Session(11, 6, 5, remembered)));
+        return new MergeChunk(
+                7,
+                300,
+                all,
+                List.of(new MergeChunk.Session(0, 3, 0, List.of()), new MergeChunk.Session(11, 6, 5, remembered)));
     }
 
     @Test
     void eachPartFitsAndNothingIsLost() {
-        Piece whole = piece(10, 100, 10);
-        List<Piece> parts = PieceParts.of(whole, 350);
+        MergeChunk whole = piece(10, 100, 10);
+        List<MergeChunk> parts = ChunkParts.of(whole, 350);
         assertThat(parts).hasSizeGreaterThan(5).allSatisfy(part -> {
             assertThat(ByteWriter.sizeOf(part::write)).isLessThan(400);
             assertThat(part.logTimeMillis()).isEqualTo(7);
@@ -38,18 +41,18 @@ class PiecePartsTest {
                         .filter(session -> session.id() == 11)
                         .flatMap(session -> session.results().stream()))
                 .containsExactlyElementsOf(whole.sessions().get(1).results());
-        assertThat(parts.stream().flatMap(part -> part.sessions().stream()).map(Piece.Session::id))
+        assertThat(parts.stream().flatMap(part -> part.sessions().stream()).map(MergeChunk.Session::id))
                 .contains(0L);
     }
 
     @Test
     void whatIsLargerThanAPartIsOneByItself() {
-        assertThat(PieceParts.of(piece(3, 1_000, 2), 500)).hasSize(6);
+        assertThat(ChunkParts.of(piece(3, 1_000, 2), 500)).hasSize(6);
     }
 
     @Test
     void whatFitsIsOnePart() {
-        assertThat(PieceParts.of(piece(3, 10, 2), 5_000)).hasSize(1);
-        assertThat(PieceParts.of(new Piece(1, 2, List.of(), List.of()), 5)).hasSize(1);
+        assertThat(ChunkParts.of(piece(3, 10, 2), 5_000)).hasSize(1);
+        assertThat(ChunkParts.of(new MergeChunk(1, 2, List.of(), List.of()), 5)).hasSize(1);
     }
 }

@@ -95,7 +95,7 @@ final class Samples {
         commands.add(new OwnershipCommand.SplitShard(3, 4, 8192, 300, 1, b("who")));
         commands.add(new OwnershipCommand.GiveSlots(3, 5, 8192, 16383, 300));
         commands.add(new OwnershipCommand.AbsorbSlots(300, 5, 8192, 16383, piece()));
-        commands.add(new OwnershipCommand.AbsorbSlots(0, 1, 0, 0, new Piece(0, 0, List.of(), List.of())));
+        commands.add(new OwnershipCommand.AbsorbSlots(0, 1, 0, 0, new MergeChunk(0, 0, List.of(), List.of())));
         commands.add(new OwnershipCommand.AbsorbPart(
                 1L << 40, 0, false, new OwnershipCommand.AbsorbSlots(300, 5, 8192, 16383, piece())));
         commands.add(new OwnershipCommand.DropSlots(5));
@@ -108,18 +108,18 @@ final class Samples {
         return commands;
     }
 
-    static Piece piece() {
-        return new Piece(
+    static MergeChunk piece() {
+        return new MergeChunk(
                 7,
                 300,
-                List.of(new Piece.Entry(b("k"), new StoredValue(b("v"), 9, 0))),
-                List.of(new Piece.Session(
+                List.of(new MergeChunk.Entry(b("k"), new StoredValue(b("v"), 9, 0))),
+                List.of(new MergeChunk.Session(
                         11,
                         6,
                         2,
                         List.of(
-                                new Piece.Result(2, new CommandResult.Done()),
-                                new Piece.Result(4, new CommandResult.Incremented(1))))));
+                                new MergeChunk.Result(2, new CommandResult.Done()),
+                                new MergeChunk.Result(4, new CommandResult.Incremented(1))))));
     }
 
     static List<CommandResult> results() {

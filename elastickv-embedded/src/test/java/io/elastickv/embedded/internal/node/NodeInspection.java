@@ -52,7 +52,7 @@ public final class NodeInspection {
 
     /**
      * Modifies the directory of a stopped node to simulate a crash between the two steps of
-     * {@code LocalReplicas.goOnAlone}.
+     * {@code LocalReplicas.continueAlone}.
      */
     public static void interruptGoingOnAlone(Path path, String name) {
         try (NodeDirectory directory = NodeDirectory.open(path, name)) {

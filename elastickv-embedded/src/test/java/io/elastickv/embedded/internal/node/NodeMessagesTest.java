@@ -8,8 +8,8 @@ import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.placement.catalog.Member;
-import io.elastickv.embedded.internal.placement.catalog.Succession;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.ByteBuffer;
@@ -42,7 +42,7 @@ class NodeMessagesTest {
                 "z",
                 9,
                 new TreeMap<>(Map.of("a", "b")),
-                List.of(new Succession("n2", 7, "cd")),
+                List.of(new DirectoryReplacement("n2", 7, "cd")),
                 new TreeMap<>(Map.of(
                         1,
                         new NodeStatus.Shard(5, true, null),

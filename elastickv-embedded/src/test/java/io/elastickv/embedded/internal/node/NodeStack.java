@@ -22,7 +22,7 @@ import io.elastickv.embedded.internal.node.directory.CheckedText;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.node.directory.ReplicaRecords;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.node.placement.CatalogFollower;
 import io.elastickv.embedded.internal.node.placement.ClusterActions;
 import io.elastickv.embedded.internal.node.placement.GroupCatalogStore;
@@ -243,7 +243,7 @@ public final class NodeStack {
         this.identities = new Identities(self, host.nodeId(), unused -> {}, host::wallMillis, unused -> {});
         splitOffs.onSplit(new SplitListener() {
             @Override
-            public void onShardBorn(Owner child, Owner parent) {
+            public void onShardCreated(Owner child, Owner parent) {
                 host.claims(List.of(claim(child), claim(parent)));
             }
 
@@ -276,7 +276,7 @@ public final class NodeStack {
                 log,
                 new ShardFactory(self, log, new Parts(), host.splitHost(splitOffs)),
                 shard -> {
-                    if (!checkpointer.attendsTo(shard)) {
+                    if (!checkpointer.isPending(shard)) {
                         checkpointer.requestUnhurried(shard);
                     }
                 },
@@ -285,7 +285,7 @@ public final class NodeStack {
                 host::nanos);
         this.splitCleanup = new SplitCleanup(
                 self, () -> hosts.values().stream().map(ShardHost::stateMachine).toList(), host::later, host::nanos);
-        checkpointer.spare(group -> {
+        checkpointer.excludeWhile(group -> {
             ShardHost replica = hosts.get(group);
             return replica != null && !replica.stateMachine().unsafeChildren().isEmpty();
         });
@@ -365,7 +365,7 @@ public final class NodeStack {
 
     /** Performs the work that is due every 100 ms. */
     public void poll() {
-        replicas.lookAfterSplits();
+        replicas.checkChildren();
         splitCleanup.poll();
     }
 
@@ -395,7 +395,7 @@ public final class NodeStack {
             replicas.removeFormerMembers();
             return new ReplicaProtocol.Made(
                     true,
-                    replicas.create(request.shard(), request.key(), request.birth())
+                    replicas.create(request.shard(), request.key(), request.origin())
                             .text());
         } catch (RuntimeException e) {
             return new ReplicaProtocol.Made(false, String.valueOf(e.getMessage()));
@@ -446,7 +446,7 @@ public final class NodeStack {
     /** Processes the status of another node. */
     public void heard(String from, Told news) {
         heardNanos.put(from, host.nanos());
-        peers.heard(
+        peers.recordStatus(
                 from,
                 new NodeStatus(
                         "",
@@ -719,7 +719,7 @@ public final class NodeStack {
         }
 
         @Override
-        public ShardStateMachine machine(ShardBirth birth) {
+        public ShardStateMachine machine(SplitOrigin birth) {
             return host.machine(birth.shard(), birth.epoch(), SlotRanges.of(birth.slots()));
         }
 
@@ -736,14 +736,14 @@ public final class NodeStack {
                 ShardCheckpoints checkpoints,
                 ShardRecovery.Recovered recovered) {
             Assembled made = host.assemble(
-                    request.birth().shard(),
+                    request.origin().shard(),
                     request.memberId(),
                     request.initial(),
                     machine,
                     checkpoints,
                     checkpoints.directory(),
                     recovered,
-                    request.birth().preferredLeader());
+                    request.origin().preferredLeader());
             return new ShardHost(
                     request, new GroupFrames(request.memberId()), made.group, machine, checkpoints, made.endpoint);
         }

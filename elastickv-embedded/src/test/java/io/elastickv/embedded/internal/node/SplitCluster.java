@@ -87,7 +87,7 @@ public final class SplitCluster {
                             assertThat(host.group().status().leader()).isNotNull();
                             assertThat(host.group().status().stateLost()).isFalse();
                             assertThat(host.stateMachine().unsafeChildren()).isEmpty();
-                            if (host.birth().isSplitOff()) {
+                            if (host.origin().isSplitOff()) {
                                 assertThat(host.checkpoints().isSound()).isTrue();
                             }
                         });

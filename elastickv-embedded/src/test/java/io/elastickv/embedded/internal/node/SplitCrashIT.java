@@ -11,7 +11,7 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.internal.node.directory.CheckedText;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import java.io.IOException;
@@ -103,11 +103,11 @@ final class SplitCrashIT {
                 ""));
     }
 
-    private ShardBirth birth() throws IOException {
+    private SplitOrigin origin() throws IOException {
         ClusterLayout layout =
                 ClusterLayout.ofText(Files.readString(cluster.directoryOf(0).resolve("layout")));
-        ShardBirth parent = ShardBirth.formed(layout, layout.placements().get(0));
-        return new ShardBirth(1, 0, 2, List.of(new SlotRange(BORDER, 16383)), parent.members());
+        SplitOrigin parent = SplitOrigin.formed(layout, layout.placements().get(0));
+        return new SplitOrigin(1, 0, 2, List.of(new SlotRange(BORDER, 16383)), parent.members());
     }
 
     /** The node crashes so soon after applying the split that it has not started to create the child replica. */
@@ -140,7 +140,7 @@ final class SplitCrashIT {
         });
         restart();
         awaitChild();
-        assertThat(held().births()).containsKey(1);
+        assertThat(held().splitOrigins()).containsKey(1);
         assertAllIsThere();
     }
 
@@ -149,8 +149,8 @@ final class SplitCrashIT {
         node().storage().splitOffs().live((parent, task) -> task.run(), shard -> {}, (parent, index) -> false);
         splitShard();
         cluster.stop(0);
-        ShardBirth birth = birth();
-        rewrite(held -> held.with(birth, held.key(0)));
+        SplitOrigin origin = origin();
+        rewrite(held -> held.with(origin, held.key(0)));
         restart();
         awaitChild();
         assertAllIsThere();
@@ -159,8 +159,8 @@ final class SplitCrashIT {
     @Test
     void afterTheReplicaIsNotedAndTheSplitIsNotKnownToBeCommitted() throws IOException {
         cluster.stop(0);
-        ShardBirth birth = birth();
-        rewrite(held -> held.with(birth, held.key(0)));
+        SplitOrigin origin = origin();
+        rewrite(held -> held.with(origin, held.key(0)));
         restart();
         assertThat(node().hosts()).as("it has no beginning yet").doesNotContainKey(1);
         SplitCluster.leader(cluster, 0);

@@ -80,7 +80,7 @@ public final class FakeSnapshots implements GroupSnapshots {
     }
 
     @Override
-    public long leasedIndex() {
+    public long pinnedIndex() {
         return leased;
     }
 

@@ -311,7 +311,7 @@ class ReplicaGroupTest {
     @Test
     void theCandidateOfANewGroupRepeatsItsPreVoteWithinMilliseconds() {
         try (ReplicaFixture replica = three()) {
-            replica.manual.run(replica.group.leadership()::campaignAtBirth);
+            replica.manual.run(replica.group.leadership()::campaignAfterSplit);
             replica.awaitSent("n2", RaftMessage.PreVoteRequest.class);
             replica.sent.clear();
             replica.manual.advance(Duration.ofMillis(3));

@@ -145,7 +145,7 @@ class MergeConcurrencyTest {
                 write(left, right, 50);
                 apply(right, new OwnershipCommand.DropSlots(next));
                 write(left, right, 50);
-                left.tidyUp(random.nextInt(50));
+                left.moveSplitEntries(random.nextInt(50));
             }
         }
     }

@@ -14,8 +14,8 @@ import io.elastickv.embedded.internal.command.CursorRange;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.KeySelector;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
-import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
@@ -82,7 +82,7 @@ final class MergedHistoryTest {
         shards.merge(10_000, () -> {
             CRC32C sum = new CRC32C();
             SlotRanges owned = shards.left.machine.ownership().slots();
-            PieceReader.read(shards.left.machine.store(), owned.first(), owned.last()).stream()
+            ChunkReader.read(shards.left.machine.store(), owned.first(), owned.last()).stream()
                     .map(ByteWriter::encode)
                     .sorted(Arrays::compare)
                     .forEach(sum::update);
@@ -150,7 +150,7 @@ final class MergedHistoryTest {
                 write(valueBytes);
                 long epoch = Math.max(left.epoch(), right.epoch()) + 1;
                 right.apply(new OwnershipCommand.GiveSlots(right.epoch(), epoch, first, first + 1, 0));
-                Piece piece = right.machine.readGiven(epoch, List.of());
+                MergeChunk piece = right.machine.readGiven(epoch, List.of());
                 assertThat(left.apply(new OwnershipCommand.AbsorbSlots(1, epoch, first, first + 1, piece)))
                         .isEqualTo(new CommandResult.Done());
                 right.apply(new OwnershipCommand.DropSlots(epoch));

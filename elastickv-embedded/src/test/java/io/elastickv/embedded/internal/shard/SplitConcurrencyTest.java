@@ -129,7 +129,7 @@ class SplitConcurrencyTest {
         assertThat(splits.get()).isGreaterThanOrEqualTo(SPLITS);
         assertThat(checkpoints.get()).isGreaterThan(3);
         for (ShardStateMachine machine : machines.values()) {
-            while (machine.tidyUp(1_000)) {
+            while (machine.moveSplitEntries(1_000)) {
                 // Continues until no entry is in a bucket that two shards share.
             }
         }

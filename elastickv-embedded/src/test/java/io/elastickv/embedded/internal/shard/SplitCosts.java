@@ -72,8 +72,8 @@ final class SplitCosts {
         int writes = 400_000;
         boolean more = true;
         while (more) {
-            boolean moreLeft = left.tidyUp(1_000);
-            more = right[0].tidyUp(1_000) || moreLeft;
+            boolean moreLeft = left.moveSplitEntries(1_000);
+            more = right[0].moveSplitEntries(1_000) || moreLeft;
             writes += 1_000 / 8;
         }
         double after = median(left, right[0], keys, index, 100_000);

@@ -67,7 +67,7 @@ class SplitModelTest {
                 if (world.random.nextBoolean()) {
                     machine.findEntriesToMove();
                 }
-                machine.tidyUp(50);
+                machine.moveSplitEntries(50);
             } else if (what < 45) {
                 compared += step(world, writing, engine);
             }

@@ -4,15 +4,15 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.ChunkParts;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
-import io.elastickv.embedded.internal.command.Piece;
-import io.elastickv.embedded.internal.command.PieceParts;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryCodec;
@@ -406,7 +406,7 @@ final class SplitWorld implements AutoCloseable {
         Shard left = given.to();
         OwnershipCommand.GiveSlots give = given.command();
         Replicas from = random.nextBoolean() ? first : second;
-        Piece piece =
+        MergeChunk piece =
                 from.of(right).readGiven(give.epoch(), from.of(right).sessions().get());
         Command absorb = absorbing(right, give, piece);
         if (random.nextBoolean()) {
@@ -435,7 +435,8 @@ final class SplitWorld implements AutoCloseable {
         merged++;
     }
 
-    private static OwnershipCommand.AbsorbSlots absorbing(Shard right, OwnershipCommand.GiveSlots give, Piece piece) {
+    private static OwnershipCommand.AbsorbSlots absorbing(
+            Shard right, OwnershipCommand.GiveSlots give, MergeChunk piece) {
         return new OwnershipCommand.AbsorbSlots(right.id, give.epoch(), give.first(), give.last(), piece);
     }
 
@@ -443,9 +444,9 @@ final class SplitWorld implements AutoCloseable {
      * Sends all parts of a merge chunk except the last part, and returns the last part. May first send the parts of
      * abandoned attempts.
      */
-    private Command allButTheLastPart(Shard left, Shard right, OwnershipCommand.GiveSlots give, Piece piece) {
+    private Command allButTheLastPart(Shard left, Shard right, OwnershipCommand.GiveSlots give, MergeChunk piece) {
         for (long attempt = random.nextInt(3); ; attempt--) {
-            List<Piece> parts = PieceParts.of(piece, 1 + random.nextInt(100));
+            List<MergeChunk> parts = ChunkParts.of(piece, 1 + random.nextInt(100));
             int sent = attempt == 0 ? parts.size() - 1 : random.nextInt(parts.size());
             for (int number = 0; number <= sent; number++) {
                 Command part = new OwnershipCommand.AbsorbPart(

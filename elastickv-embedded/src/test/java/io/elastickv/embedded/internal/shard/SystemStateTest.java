@@ -172,7 +172,7 @@ final class SystemStateTest {
 
     private static long digest(ShardStateMachine of) {
         CRC32C sum = new CRC32C();
-        PieceReader.read(of.store(), SLOT - 1, SLOT + 1).forEach(entry -> sum.update(ByteWriter.encode(entry)));
+        ChunkReader.read(of.store(), SLOT - 1, SLOT + 1).forEach(entry -> sum.update(ByteWriter.encode(entry)));
         return sum.getValue();
     }
 }

@@ -215,7 +215,7 @@ final class BadSnapshots implements GroupSnapshots {
     }
 
     @Override
-    public long leasedIndex() {
-        return real.leasedIndex();
+    public long pinnedIndex() {
+        return real.pinnedIndex();
     }
 }

@@ -5,8 +5,8 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
-import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.common.Answer;
@@ -290,24 +290,24 @@ enum PlantedBug {
     /** A merge loses the entries of the moved slots. */
     ENTRIES_STAY_BEHIND_IN_A_MERGE(new Merging() {
         @Override
-        Piece taken(Piece piece) {
-            return new Piece(piece.logTimeMillis(), piece.versionFloor(), List.of(), piece.sessions());
+        MergeChunk taken(MergeChunk piece) {
+            return new MergeChunk(piece.logTimeMillis(), piece.versionFloor(), List.of(), piece.sessions());
         }
     }),
 
     /** The target of a merge ignores the source's versions, so versions decrease. */
     VERSIONS_GO_BACK_IN_A_MERGE(new Merging() {
         @Override
-        Piece taken(Piece piece) {
-            return new Piece(piece.logTimeMillis(), 0, piece.entries(), piece.sessions());
+        MergeChunk taken(MergeChunk piece) {
+            return new MergeChunk(piece.logTimeMillis(), 0, piece.entries(), piece.sessions());
         }
     }),
 
     /** The target of a merge ignores the source's log time, so expired keys reappear. */
     TIME_STAYS_BEHIND_IN_A_MERGE(new Merging() {
         @Override
-        Piece taken(Piece piece) {
-            return new Piece(0, piece.versionFloor(), piece.entries(), piece.sessions());
+        MergeChunk taken(MergeChunk piece) {
+            return new MergeChunk(0, piece.versionFloor(), piece.entries(), piece.sessions());
         }
     });
 
@@ -356,7 +356,7 @@ enum PlantedBug {
     /** A bug that alters a merge chunk when the target shard applies the chunk. */
     private abstract static class Merging extends Elastic {
 
-        abstract Piece taken(Piece piece);
+        abstract MergeChunk taken(MergeChunk piece);
 
         @Override
         Object apply(Replica replica, long index, byte[] payload) {

@@ -88,7 +88,7 @@ final class ConfigCommands {
         map.put(
                 "client-output-buffer-limit",
                 "normal 0 " + server.maxUnreadBytes() + " "
-                        + server.readPatience().toSeconds() + " slave 0 0 0 pubsub 0 0 0");
+                        + server.readTimeout().toSeconds() + " slave 0 0 0 pubsub 0 0 0");
         map.put("cluster-enabled", "yes");
         map.put("cluster-require-full-coverage", "no");
         map.put("databases", "1");

@@ -63,7 +63,7 @@ public interface Server {
     long maxUnreadBytes();
 
     /** Returns how long a client that exceeds {@link #maxUnreadBytes()} may read nothing before it is disconnected. */
-    Duration readPatience();
+    Duration readTimeout();
 
     /** Returns the maximum length, in bytes, of a string that a client may send. */
     int maxStringBytes();

@@ -281,11 +281,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                                             + " closed. If the replies to a pipeline exceed {} bytes, read them"
                                             + " while sending the pipeline, or increase maxUnreadBytes.",
                                     Objects.requireNonNull(session).remoteAddress(),
-                                    server.readPatience(),
+                                    server.readTimeout(),
                                     server.maxUnreadBytes());
                             ctx.close();
                         },
-                        server.readPatience().toMillis(),
+                        server.readTimeout().toMillis(),
                         TimeUnit.MILLISECONDS);
     }
 

@@ -54,7 +54,7 @@ public final class RedisServer implements Server, AutoCloseable {
      * The server's settings, which the adapter's builder has already validated.
      *
      * @param advertisedPort the port to advertise, or 0 to advertise the bound port
-     * @param readPatience how long a client that exceeds {@code maxUnreadBytes} may read nothing before it is
+     * @param readTimeout how long a client that exceeds {@code maxUnreadBytes} may read nothing before it is
      *     disconnected
      */
     public record Config(
@@ -70,7 +70,7 @@ public final class RedisServer implements Server, AutoCloseable {
             int threads,
             int maxCallsPerClient,
             long maxUnreadBytes,
-            Duration readPatience,
+            Duration readTimeout,
             RequestParser.Limits limits,
             InstantSource clock) {}
 
@@ -228,8 +228,8 @@ public final class RedisServer implements Server, AutoCloseable {
     }
 
     @Override
-    public Duration readPatience() {
-        return config.readPatience();
+    public Duration readTimeout() {
+        return config.readTimeout();
     }
 
     @Override

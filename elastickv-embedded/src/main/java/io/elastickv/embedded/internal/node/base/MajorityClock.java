@@ -42,7 +42,7 @@ public final class MajorityClock implements LongSupplier {
     }
 
     /** Records that the wall clock of {@code node} currently shows {@code millis}. */
-    public void heard(String node, long millis) {
+    public void recordTime(String node, long millis) {
         aheadMillis.put(node, millis - steady.getAsLong());
         bound();
     }

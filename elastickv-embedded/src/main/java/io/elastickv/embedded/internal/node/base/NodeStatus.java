@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node.base;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.placement.catalog.Succession;
+import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param zone the node's failure domain; may be empty
  * @param catalogRevision the latest catalog revision that the node knows
  * @param attributes the attributes that the application attached to the node
- * @param successions the directory replacements that the node knows of; in each, a new data directory replaced a lost
+ * @param replacements the directory replacements that the node knows of; in each, a new data directory replaced a lost
  *     one
  * @param shards the shards that the node leads, and the shards for which it has a replica but knows no leader
  * @param version the highest {@link ClusterVersion} that the node supports
@@ -46,7 +46,7 @@ public record NodeStatus(
         String zone,
         long catalogRevision,
         Map<String, String> attributes,
-        List<Succession> successions,
+        List<DirectoryReplacement> replacements,
         Map<Integer, Shard> shards,
         int version,
         long clockMillis,
@@ -80,11 +80,11 @@ public record NodeStatus(
                 out.putText(attribute.getKey());
                 out.putText(attribute.getValue());
             }
-            out.putShort(successions.size());
-            for (Succession succession : successions) {
-                out.putText(succession.node());
-                out.putLong(succession.since());
-                out.putText(succession.nodeId());
+            out.putShort(replacements.size());
+            for (DirectoryReplacement replacement : replacements) {
+                out.putText(replacement.node());
+                out.putLong(replacement.since());
+                out.putText(replacement.nodeId());
             }
             out.putShort(shards.size());
             for (Map.Entry<Integer, Shard> entry : shards.entrySet()) {
@@ -122,8 +122,8 @@ public record NodeStatus(
             for (int count = in.getShort(); count > 0; count--) {
                 attributes.put(in.getText(), in.getText());
             }
-            List<Succession> successions =
-                    in.getList(in.getShort(), () -> new Succession(in.getText(), in.getLong(), in.getText()));
+            List<DirectoryReplacement> replacements =
+                    in.getList(in.getShort(), () -> new DirectoryReplacement(in.getText(), in.getLong(), in.getText()));
             Map<Integer, Shard> shards = new TreeMap<>();
             for (int count = in.getShort(); count > 0; count--) {
                 shards.put(in.getInt(), decodeShard(in));
@@ -137,7 +137,7 @@ public record NodeStatus(
                     zone,
                     catalogRevision,
                     attributes,
-                    List.copyOf(successions),
+                    List.copyOf(replacements),
                     shards,
                     understands,
                     clockMillis,

@@ -96,7 +96,7 @@ public final class NodeThreads implements AutoCloseable {
     }
 
     /** Returns the executor that creates the child replicas after splits, one at a time. */
-    public Executor births() {
+    public Executor splits() {
         return task -> splits.execute(guarded(task));
     }
 
@@ -106,7 +106,7 @@ public final class NodeThreads implements AutoCloseable {
     }
 
     /** Returns the executor that sends the placement driver's requests to groups. Its tasks may block for a second. */
-    public ExecutorService acting() {
+    public ExecutorService driverRequests() {
         return driverRequests;
     }
 

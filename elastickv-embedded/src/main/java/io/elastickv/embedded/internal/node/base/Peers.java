@@ -79,7 +79,7 @@ public final class Peers {
         }
     }
 
-    public void heard(String node, NodeStatus status) {
+    public void recordStatus(String node, NodeStatus status) {
         statuses.put(node, status);
         heardMillis.put(node, wallMillis.getAsLong());
         liveDirectories.put(node, status.nodeId());
@@ -168,7 +168,7 @@ public final class Peers {
      * Returns the other members that may have information which the local node lacks. These are the members that are
      * unreachable, have not sent a status since they connected, or know a catalog revision later than {@code revision}.
      */
-    public Set<String> unheard(long revision) {
+    public Set<String> withoutCurrentStatus(long revision) {
         Set<String> unheard = new TreeSet<>();
         ClusterLayout known = layout;
         if (known != null) {

@@ -118,7 +118,7 @@ public final class Checkpointer {
     }
 
     /** Returns whether a checkpoint of the group is requested or in progress. */
-    public boolean attendsTo(int groupId) {
+    public boolean isPending(int groupId) {
         if (requested.contains(groupId)) {
             return true;
         }
@@ -130,7 +130,7 @@ public final class Checkpointer {
     /**
      * Prevents checkpoints of a group while {@code byOthers} reports that another component is using the group's state.
      */
-    public void spare(IntPredicate byOthers) {
+    public void excludeWhile(IntPredicate byOthers) {
         claimed = byOthers;
     }
 

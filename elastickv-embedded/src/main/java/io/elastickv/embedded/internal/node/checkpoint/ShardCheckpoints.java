@@ -309,7 +309,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     }
 
     @Override
-    public long leasedIndex() {
+    public long pinnedIndex() {
         return readers.leastIndex();
     }
 

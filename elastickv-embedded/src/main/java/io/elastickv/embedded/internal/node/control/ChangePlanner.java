@@ -62,7 +62,7 @@ final class ChangePlanner {
      * @param progress the replication progress of the other members, by member ID
      * @param heard the members that have responded recently, including the leader
      */
-    record Sight(
+    record LeaderView(
             Configuration configuration,
             boolean committed,
             Map<String, String> directories,
@@ -129,7 +129,7 @@ final class ChangePlanner {
     }
 
     /** Returns the next step towards a fully replicated group in which no member has lost its directory. */
-    static Step repair(Sight observations) {
+    static Step repair(LeaderView observations) {
         Configuration configuration = observations.configuration();
         if (!observations.committed()) {
             return new Rest();
@@ -173,7 +173,7 @@ final class ChangePlanner {
      *
      * @param first the shard's configuration at the time of the split
      */
-    static List<Make> unmade(Sight observations, Configuration first) {
+    static List<Make> missingSinceSplit(LeaderView observations, Configuration first) {
         List<Make> unmade = new ArrayList<>();
         for (String member : first.members()) {
             String node = MemberId.node(member);
@@ -188,7 +188,7 @@ final class ChangePlanner {
     }
 
     /** Returns the next step towards adding a voting replica on {@code node}. */
-    static Step add(Sight observations, String node) {
+    static Step add(LeaderView observations, String node) {
         Configuration configuration = observations.configuration();
         if (!observations.directories().containsKey(node)) {
             return new Answer(false, true, "there is no node " + node + " that stores data");
@@ -217,7 +217,7 @@ final class ChangePlanner {
     }
 
     /** Returns the next step towards removing the replica on {@code node}. */
-    static Step remove(Sight observations, String node) {
+    static Step remove(LeaderView observations, String node) {
         Configuration configuration = observations.configuration();
         String voter = observations.memberOn(node, configuration.voters(), true);
         if (voter == null) {

@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol.Made;
 import io.elastickv.embedded.internal.node.directory.Identities;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -141,7 +141,7 @@ public final class ReplicaChanges {
                 });
             }
             if (pass % MISSING_CHECK_PASSES == 0
-                    && host.birth().isSplitOff()
+                    && host.origin().isSplitOff()
                     && status.role() == Role.LEADER
                     && !host.group().isQuiescent()) {
                 onLoop(host, () -> makeMissing(host, pass / MISSING_CHECK_PASSES));
@@ -151,8 +151,8 @@ public final class ReplicaChanges {
 
     private void makeMissing(ShardHost host, int turn) {
         if (leads(host)) {
-            List<ChangePlanner.Make> unmade =
-                    ChangePlanner.unmade(observations(host), host.birth().members());
+            List<ChangePlanner.Make> unmade = ChangePlanner.missingSinceSplit(
+                    observations(host), host.origin().members());
             if (!unmade.isEmpty()) {
                 make(host, unmade.get(turn % unmade.size()));
             }
@@ -171,7 +171,7 @@ public final class ReplicaChanges {
                 answer.accept(Answer.noLeader(""));
                 return;
             }
-            ChangePlanner.Sight observations = observations(host);
+            ChangePlanner.LeaderView observations = observations(host);
             ChangePlanner.Step step = request.add()
                     ? ChangePlanner.add(observations, request.node())
                     : ChangePlanner.remove(observations, request.node());
@@ -255,7 +255,7 @@ public final class ReplicaChanges {
         return directories;
     }
 
-    private ChangePlanner.Sight observations(ShardHost host) {
+    private ChangePlanner.LeaderView observations(ShardHost host) {
         ReplicaGroup group = host.group();
         Map<String, String> directories = directories();
         Set<String> reachable = new HashSet<>();
@@ -276,7 +276,7 @@ public final class ReplicaChanges {
         Configuration inEffect = group.configuration();
         boolean committed =
                 inEffect.version() == group.status().committedConfiguration().version();
-        return new ChangePlanner.Sight(inEffect, committed, directories, reachable, progress, heard);
+        return new ChangePlanner.LeaderView(inEffect, committed, directories, reachable, progress, heard);
     }
 
     private void take(ShardHost host, ChangePlanner.Step step) {
@@ -340,9 +340,9 @@ public final class ReplicaChanges {
 
     private void makeAdmitted(ShardHost host, ChangePlanner.Make make, String nodeId) {
         int shard = host.group().groupId();
-        ShardBirth birth = host.birth().isSplitOff() ? host.birth() : null;
+        SplitOrigin origin = host.origin().isSplitOff() ? host.origin() : null;
         byte[] request = new ReplicaProtocol.Make(
-                        shard, nodeId, make.key(), birth, host.group().status().committedConfiguration())
+                        shard, nodeId, make.key(), origin, host.group().status().committedConfiguration())
                 .encode();
         calls.call(make.node(), RpcMethods.CREATE_REPLICA, request, MAKE_TIMEOUT_NANOS, new RpcCallback() {
             @Override

@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.nio.ByteBuffer;
@@ -32,13 +32,13 @@ public final class ReplicaProtocol {
     /**
      * A request to create a replica.
      *
-     * @param birth the shard's split origin, or null if the shard has existed since the cluster formed
+     * @param origin the shard's split origin, or null if the shard has existed since the cluster formed
      */
     public record Make(
             int shard,
             String nodeId,
             ReplicaKey key,
-            @Nullable ShardBirth birth,
+            @Nullable SplitOrigin origin,
             Configuration committed) {
 
         public byte[] encode() {
@@ -46,7 +46,7 @@ public final class ReplicaProtocol {
                 out.putInt(shard);
                 out.putText(nodeId);
                 out.putText(key.text());
-                out.putText(birth == null ? "" : birth.text());
+                out.putText(origin == null ? "" : origin.text());
                 out.putRaw(committed.encode());
             });
         }
@@ -57,12 +57,12 @@ public final class ReplicaProtocol {
                 int shard = in.getInt();
                 String nodeId = in.getText();
                 ReplicaKey key = ReplicaKey.parse(in.getText());
-                String birth = in.getText();
+                String origin = in.getText();
                 return new Make(
                         shard,
                         nodeId,
                         key,
-                        birth.isEmpty() ? null : ShardBirth.parse(shard, birth),
+                        origin.isEmpty() ? null : SplitOrigin.parse(shard, origin),
                         Configuration.decode(in.getRest()));
             });
         }

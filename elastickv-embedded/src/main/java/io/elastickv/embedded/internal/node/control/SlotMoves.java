@@ -6,8 +6,8 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
-import io.elastickv.embedded.internal.command.Piece;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.common.ClusterVersion;
@@ -73,7 +73,7 @@ public final class SlotMoves {
     private final Executor readers;
     private final Sizes sizes;
     private final ClusterVersion version;
-    private final PieceSender sender;
+    private final ChunkSender sender;
     /** The shards for which a merge chunk is being read or sent. */
     private final Set<Integer> sending = ConcurrentHashMap.newKeySet();
 
@@ -91,7 +91,7 @@ public final class SlotMoves {
         this.sizes = sizes;
         this.version = version;
         this.owners = owners;
-        this.sender = new PieceSender(calls, this::later, sizes, version);
+        this.sender = new ChunkSender(calls, this::later, sizes, version);
         this.readers = readers;
     }
 
@@ -109,13 +109,13 @@ public final class SlotMoves {
                                 "the shard's ownership has changed, and the shard owns slots " + now.slots()));
                         return;
                     }
-                    Supplier<List<Piece.Session>> sessions = machine.sessions();
+                    Supplier<List<MergeChunk.Session>> sessions = machine.sessions();
                     later(answer, () -> answer.accept(measured(machine, first, sessions.get())));
                 },
                 () -> answer.accept(NOT_LEADER));
     }
 
-    private Answer measured(ShardStateMachine machine, int first, List<Piece.Session> sessions) {
+    private Answer measured(ShardStateMachine machine, int first, List<MergeChunk.Session> sessions) {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
             // A chunk could outgrow one log entry before it is given away, because the log may already contain large
             // values.
@@ -123,7 +123,7 @@ public final class SlotMoves {
                     "shards cannot be merged before cluster version 2 is active; finish upgrading all nodes");
         }
         long bytes = 0;
-        for (Piece.Session session : sessions) {
+        for (MergeChunk.Session session : sessions) {
             bytes += ByteWriter.sizeOf(session);
         }
         if (bytes > sizes.sessionsBytes()) {
@@ -240,7 +240,7 @@ public final class SlotMoves {
                         sending.remove(shard);
                         answer.accept(how);
                     };
-                    Supplier<List<Piece.Session>> sessions = machine.sessions();
+                    Supplier<List<MergeChunk.Session>> sessions = machine.sessions();
                     long term = host.group().status().term();
                     later(ended, () -> sender.send(request, host, term, sessions.get(), ended));
                 },

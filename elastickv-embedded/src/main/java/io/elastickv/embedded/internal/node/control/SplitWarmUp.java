@@ -13,7 +13,7 @@ import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.StateCapture;
@@ -69,15 +69,15 @@ public final class SplitWarmUp {
 
     static void rehearse(NodeConfig config) {
         byte[] members = Configuration.of(List.of("rehearsal")).encode();
-        ShardBirth birth = new ShardBirth(
+        SplitOrigin origin = new SplitOrigin(
                 0,
-                ShardBirth.NONE,
+                SplitOrigin.NONE,
                 1,
                 List.of(new SlotRange(0, KeySlot.COUNT - 1)),
                 Configuration.of(List.of("rehearsal")));
         List<ShardStateMachine> machines = new ArrayList<>();
         try {
-            ShardStateMachine parent = birth.newMachine(config.engine());
+            ShardStateMachine parent = origin.newMachine(config.engine());
             machines.add(parent);
             parent.onSplit((from, split, child) -> machines.add(child));
             long index = 0;
@@ -96,7 +96,7 @@ public final class SplitWarmUp {
                     machine.apply(machine.appliedIndex() + 1, write); // Writes to other shards' slots are rejected.
                 }
                 machine.findEntriesToMove();
-                while (machine.tidyUp(WRITES)) {
+                while (machine.moveSplitEntries(WRITES)) {
                     // Repeat until no entries are left to move.
                 }
                 try (StateCapture checkpoint = machine.beginCapture()) {

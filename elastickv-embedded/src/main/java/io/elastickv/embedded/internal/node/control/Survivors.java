@@ -75,14 +75,15 @@ public final class Survivors {
     public record Report(List<Replica> replicas, @Nullable Reach reach) {}
 
     /** A request to continue as the only member of a group. */
-    public record GoOn(int group, long version) {
+    public record ContinueAlone(int group, long version) {
 
         public byte[] encode() {
             return ByteWriter.encode(out -> out.putInt(group).putLong(version));
         }
 
-        public static GoOn decode(ByteBuffer bytes) {
-            return ByteReader.decode("request to restart a group", bytes, in -> new GoOn(in.getInt(), in.getLong()));
+        public static ContinueAlone decode(ByteBuffer bytes) {
+            return ByteReader.decode(
+                    "request to restart a group", bytes, in -> new ContinueAlone(in.getInt(), in.getLong()));
         }
     }
 
@@ -170,7 +171,7 @@ public final class Survivors {
      * Makes the local replica continue as the only member of its group. The request may be repeated while the replica
      * restarts.
      */
-    public Answer goOn(GoOn request) {
+    public Answer continueAlone(ContinueAlone request) {
         ShardHost host = hosts.get(request.group);
         if (host == null || replicas == null || host.group().status().stateLost()) {
             return Answer.refused("node " + self + " has no usable replica from which to restart the group");
@@ -184,7 +185,7 @@ public final class Survivors {
             return Answer.later("node " + self + " is about to become the group's leader");
         }
         long version = Math.max(request.version, logged == null ? 0 : logged.version()) + VERSION_GAP;
-        if (replicas.goOnAlone(request.group, version)) {
+        if (replicas.continueAlone(request.group, version)) {
             LOG.warn(
                     "node {}: {} continues with this node's replica as its only member, as"
                             + " requested. Writes that only the other replicas had are lost",

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code elastickv-replicas 2}
  *   <li>{@code cluster=} and {@code node=}, with the IDs of the cluster and the directory that the file was written for
  *   <li>{@code replica=shard key} for each replica
- *   <li>{@code birth=shard}, followed by the text of a {@link ShardBirth}, for each replica of a shard that was split
+ *   <li>{@code birth=shard}, followed by the text of a {@link SplitOrigin}, for each replica of a shard that was split
  *       off
  *   <li>{@code removed=shard version} for each shard whose replica was removed
  *   <li>the checksum of {@link CheckedText}
@@ -31,14 +31,14 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId the cluster ID, as 32 hexadecimal digits
  * @param nodeId the ID of the data directory
  * @param held the key of each replica, by shard
- * @param births the split origin of each shard that was split off, by shard
+ * @param splitOrigins the split origin of each shard that was split off, by shard
  * @param removed the highest key version that must not be used again, by shard
  */
 public record HeldReplicas(
         String clusterId,
         String nodeId,
         SortedMap<Integer, ReplicaKey> held,
-        SortedMap<Integer, ShardBirth> births,
+        SortedMap<Integer, SplitOrigin> splitOrigins,
         SortedMap<Integer, Long> removed) {
 
     /** The name of the file. */
@@ -56,7 +56,7 @@ public record HeldReplicas(
 
     public HeldReplicas {
         held = new TreeMap<>(held);
-        births = new TreeMap<>(births);
+        splitOrigins = new TreeMap<>(splitOrigins);
         removed = new TreeMap<>(removed);
     }
 
@@ -65,7 +65,7 @@ public record HeldReplicas(
      * directory, these are the replicas that the layout assigns to the node. Any other directory, such as the
      * replacement of a lost directory, starts without replicas.
      */
-    public static HeldReplicas atTheStart(ClusterLayout layout, String name, String nodeId) {
+    public static HeldReplicas initial(ClusterLayout layout, String name, String nodeId) {
         SortedMap<Integer, ReplicaKey> held = new TreeMap<>();
         boolean initial = layout.initialMembers().stream()
                 .anyMatch(
@@ -93,54 +93,54 @@ public record HeldReplicas(
 
     /** Returns a copy with an added replica of one of the cluster's initial shards. */
     HeldReplicas with(int shard, ReplicaKey key) {
-        return with(shard, key, births);
+        return with(shard, key, splitOrigins);
     }
 
     /** Returns a copy with an added replica of the shard that {@code birth} describes. */
-    public HeldReplicas with(ShardBirth birth, ReplicaKey key) {
-        if (!birth.isSplitOff()) {
-            return with(birth.shard(), key);
+    public HeldReplicas with(SplitOrigin origin, ReplicaKey key) {
+        if (!origin.isSplitOff()) {
+            return with(origin.shard(), key);
         }
-        SortedMap<Integer, ShardBirth> more = new TreeMap<>(births);
-        more.put(birth.shard(), birth);
-        return with(birth.shard(), key, more);
+        SortedMap<Integer, SplitOrigin> more = new TreeMap<>(splitOrigins);
+        more.put(origin.shard(), origin);
+        return with(origin.shard(), key, more);
     }
 
-    private HeldReplicas with(int shard, ReplicaKey key, SortedMap<Integer, ShardBirth> withBirths) {
+    private HeldReplicas with(int shard, ReplicaKey key, SortedMap<Integer, SplitOrigin> newOrigins) {
         if (held.containsKey(shard) || wasRemoved(shard, key)) {
             throw new IllegalArgumentException("shard " + shard + ": cannot add replica " + key.text()
                     + " because the shard already has a replica here or the key was removed: " + this);
         }
         SortedMap<Integer, ReplicaKey> more = new TreeMap<>(held);
         more.put(shard, key);
-        return new HeldReplicas(clusterId, nodeId, more, withBirths, removed);
+        return new HeldReplicas(clusterId, nodeId, more, newOrigins, removed);
     }
 
     /** Returns a copy in which the replica of {@code shard} has the given key. */
     public HeldReplicas renamed(int shard, ReplicaKey key) {
         SortedMap<Integer, ReplicaKey> changed = new TreeMap<>(held);
         changed.put(shard, key);
-        return new HeldReplicas(clusterId, nodeId, changed, births, removed);
+        return new HeldReplicas(clusterId, nodeId, changed, splitOrigins, removed);
     }
 
     /** Returns a copy without the replica of {@code shard}. Keys up to {@code version} can never be used again. */
     public HeldReplicas without(int shard, long version) {
         SortedMap<Integer, ReplicaKey> fewer = new TreeMap<>(held);
         ReplicaKey key = fewer.remove(shard);
-        SortedMap<Integer, ShardBirth> fewerBirths = new TreeMap<>(births);
-        fewerBirths.remove(shard);
+        SortedMap<Integer, SplitOrigin> remainingOrigins = new TreeMap<>(splitOrigins);
+        remainingOrigins.remove(shard);
         SortedMap<Integer, Long> more = new TreeMap<>(removed);
         more.merge(shard, Math.max(version, key == null ? 0 : key.version()), Math::max);
-        return new HeldReplicas(clusterId, nodeId, fewer, fewerBirths, more);
+        return new HeldReplicas(clusterId, nodeId, fewer, remainingOrigins, more);
     }
 
     /** Returns a copy without a replica that never participated in its group. That replica's key may be used again. */
     public HeldReplicas withoutUnused(int shard) {
         SortedMap<Integer, ReplicaKey> fewer = new TreeMap<>(held);
         fewer.remove(shard);
-        SortedMap<Integer, ShardBirth> fewerBirths = new TreeMap<>(births);
-        fewerBirths.remove(shard);
-        return new HeldReplicas(clusterId, nodeId, fewer, fewerBirths, removed);
+        SortedMap<Integer, SplitOrigin> remainingOrigins = new TreeMap<>(splitOrigins);
+        remainingOrigins.remove(shard);
+        return new HeldReplicas(clusterId, nodeId, fewer, remainingOrigins, removed);
     }
 
     /** Returns the text of the file. */
@@ -157,10 +157,10 @@ public record HeldReplicas(
                 .append(' ')
                 .append(key.text())
                 .append('\n'));
-        births.forEach((shard, birth) -> text.append("birth=")
+        splitOrigins.forEach((shard, origin) -> text.append("birth=")
                 .append(shard)
                 .append(' ')
-                .append(birth.text())
+                .append(origin.text())
                 .append('\n'));
         removed.forEach((shard, version) -> text.append("removed=")
                 .append(shard)
@@ -179,7 +179,7 @@ public record HeldReplicas(
         String clusterId = "";
         String nodeId = "";
         SortedMap<Integer, ReplicaKey> held = new TreeMap<>();
-        SortedMap<Integer, ShardBirth> births = new TreeMap<>();
+        SortedMap<Integer, SplitOrigin> splitOrigins = new TreeMap<>();
         SortedMap<Integer, Long> removed = new TreeMap<>();
         for (String line : lines) {
             int equals = line.indexOf('=');
@@ -193,12 +193,12 @@ public record HeldReplicas(
                 case "replica" -> held.put(Integer.parseInt(shard), ReplicaKey.parse(value.substring(space + 1)));
                 case "birth" -> {
                     int id = Integer.parseInt(shard);
-                    births.put(id, ShardBirth.parse(id, value.substring(space + 1)));
+                    splitOrigins.put(id, SplitOrigin.parse(id, value.substring(space + 1)));
                 }
                 case "removed" -> removed.put(Integer.parseInt(shard), Long.parseLong(value.substring(space + 1)));
                 default -> throw new IllegalArgumentException("unknown line '" + line + "'");
             }
         }
-        return new HeldReplicas(clusterId, nodeId, held, births, removed);
+        return new HeldReplicas(clusterId, nodeId, held, splitOrigins, removed);
     }
 }

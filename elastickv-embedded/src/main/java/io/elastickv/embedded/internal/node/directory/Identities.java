@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node.directory;
 
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.placement.catalog.Member;
-import io.elastickv.embedded.internal.placement.catalog.Succession;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -95,7 +95,7 @@ public final class Identities {
      * Abandons the data directories of {@code nodes} before any replacements exist. A node that returns with one of
      * these directories is rejected.
      */
-    public synchronized void giveUp(Collection<String> nodes) {
+    public synchronized void abandon(Collection<String> nodes) {
         ClusterLayout known = Objects.requireNonNull(layout);
         for (String node : nodes) {
             if (!String.valueOf(known.nodeIdOf(node)).endsWith(NONE)) {
@@ -113,12 +113,12 @@ public final class Identities {
      *
      * @return whether any replacement was new to this node
      */
-    public synchronized boolean heard(List<Succession> successions) {
+    public synchronized boolean mergeReplacements(List<DirectoryReplacement> replacements) {
         ClusterLayout known = layout;
-        if (known == null || successions.isEmpty()) {
+        if (known == null || replacements.isEmpty()) {
             return false;
         }
-        ClusterLayout merged = known.merged(successions);
+        ClusterLayout merged = known.merged(replacements);
         if (merged == known) {
             return false;
         }
@@ -133,7 +133,7 @@ public final class Identities {
      * @param heardOfFormer whether a node with the member's former directory is still alive, as far as this node knows
      * @return whether this call made the new directory the member's current directory
      */
-    public synchronized boolean recognise(Hello hello, boolean heardOfFormer) {
+    public synchronized boolean acceptReplacement(Hello hello, boolean heardOfFormer) {
         ClusterLayout known = layout;
         if (known == null
                 || hello.storageless()

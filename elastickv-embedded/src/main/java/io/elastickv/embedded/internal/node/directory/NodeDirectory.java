@@ -271,7 +271,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
      *
      * @return the reason why ownership was lost, or null if no loss was detected
      */
-    public @Nullable String defend() {
+    public @Nullable String renewLock() {
         try {
             lock.renew();
             lock.check();

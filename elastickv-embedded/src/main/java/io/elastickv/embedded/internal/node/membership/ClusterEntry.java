@@ -252,7 +252,7 @@ public final class ClusterEntry {
      * Rejoins the cluster after the cluster has removed this node. The node keeps its data directory, but the
      * directory's contents are replaced.
      */
-    public void comeBack() {
+    public void rejoin() {
         ClusterLayout known = Objects.requireNonNull(membership.layout());
         join(
                 addresses(known),
@@ -260,7 +260,7 @@ public final class ClusterEntry {
                     // The member that responded may not know of the removal yet and may still list this node, so try
                     // again.
                     if (joined.isOlderThan(known)) {
-                        threads.after(REJOIN_RETRY_NANOS, () -> threads.control(this::comeBack));
+                        threads.after(REJOIN_RETRY_NANOS, () -> threads.control(this::rejoin));
                     }
                 },
                 reason -> LOG.error(

@@ -11,7 +11,7 @@ import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
-import io.elastickv.embedded.internal.placement.catalog.Succession;
+import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.core.Role;
@@ -119,13 +119,13 @@ public final class Gossip {
                 router.fullNodes().contains(config.name()));
     }
 
-    private List<Succession> successions() {
+    private List<DirectoryReplacement> successions() {
         ClusterLayout layout = identities.layout();
-        return layout == null ? List.of() : layout.successions();
+        return layout == null ? List.of() : layout.replacements();
     }
 
     /** Sends this node's status to all reachable nodes. */
-    public void tell() {
+    public void broadcast() {
         byte[] bytes = own().encode();
         for (String peer : peers.others()) {
             channel.rpc().call(peer, RpcMethods.NODE_STATUS, bytes, TIMEOUT_NANOS, new RpcCallback() {
@@ -149,23 +149,23 @@ public final class Gossip {
      * replacements or an older catalog revision, and is empty otherwise.
      */
     private byte[] answer(NodeStatus status) {
-        boolean knowsAll = status.successions().equals(successions())
+        boolean knowsAll = status.replacements().equals(successions())
                 && status.catalogRevision() >= catalog.state().revision();
         return knowsAll ? NOTHING : own().encode();
     }
 
     /** Applies the status that node {@code from} has sent. */
     private void onStatus(String from, NodeStatus status) {
-        if (!status.successions().equals(successions())) {
-            membership.successions(status.successions());
+        if (!status.replacements().equals(successions())) {
+            membership.successions(status.replacements());
         }
         if (identities.isReplaced(from, status.nodeId())) {
             return; // The sender's directory has been replaced, and the sender is being notified of that.
         }
-        peers.heard(from, status);
+        peers.recordStatus(from, status);
         router.fullNodes().set(from, status.full() && peers.isUp(from));
         if (!status.storageless() && status.clockMillis() != NodeStatus.NO_CLOCK) {
-            clock.heard(from, status.clockMillis());
+            clock.recordTime(from, status.clockMillis());
         }
         catalog.heard(from, status.catalogRevision());
         if (router.table() == null) {

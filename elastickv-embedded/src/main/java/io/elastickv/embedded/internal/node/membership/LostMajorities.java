@@ -11,7 +11,7 @@ import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.node.control.Survivors;
-import io.elastickv.embedded.internal.node.control.Survivors.GoOn;
+import io.elastickv.embedded.internal.node.control.Survivors.ContinueAlone;
 import io.elastickv.embedded.internal.node.control.Survivors.Replica;
 import io.elastickv.embedded.internal.node.control.Survivors.Report;
 import io.elastickv.embedded.internal.node.membership.LossWitnesses.Objection;
@@ -102,7 +102,7 @@ public final class LostMajorities {
         }
         losses.forEach(loss -> LOG.warn("node {}: an operator has accepted a loss of data. {}", self, loss.loss()));
         // Abandon the lost directories first, so that no lost node can return during the recovery.
-        membership.identities().giveUp(lostNodes);
+        membership.identities().abandon(lostNodes);
         notifyPeers.run();
         while (true) {
             String problem = "";
@@ -170,10 +170,10 @@ public final class LostMajorities {
     }
 
     private String goOn(String survivor, Group group, long deadlineNanos) {
-        GoOn request = new GoOn(group.id, group.members.version());
+        ContinueAlone request = new ContinueAlone(group.id, group.members.version());
         Answer answer;
         if (survivor.equals(self)) {
-            answer = membership.survivors().goOn(request);
+            answer = membership.survivors().continueAlone(request);
         } else {
             byte[] bytes = control.ask(survivor, RpcMethods.CONTINUE_ALONE, request.encode(), deadlineNanos);
             answer = bytes == null ? null : ReplicaProtocol.answer(ByteBuffer.wrap(bytes));

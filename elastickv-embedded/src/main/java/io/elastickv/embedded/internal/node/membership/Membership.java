@@ -24,8 +24,8 @@ import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.placement.catalog.Member;
-import io.elastickv.embedded.internal.placement.catalog.Succession;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.routing.RouteTable;
@@ -126,8 +126,8 @@ public final class Membership implements Greeting.Members {
                 (from, payload, responder) ->
                         threads.control(() -> responder.reply(Survivors.encode(survivorReport()))));
         rpc.register(RpcMethods.CONTINUE_ALONE, (from, payload, responder) -> {
-            Survivors.GoOn request = Survivors.GoOn.decode(payload);
-            threads.control(() -> responder.reply(ReplicaProtocol.encode(survivors.goOn(request))));
+            Survivors.ContinueAlone request = Survivors.ContinueAlone.decode(payload);
+            threads.control(() -> responder.reply(ReplicaProtocol.encode(survivors.continueAlone(request))));
         });
         rpc.register(RpcMethods.REMOVE_REPLICA, (from, payload, responder) -> {
             int shard = payload.getInt();
@@ -199,7 +199,7 @@ public final class Membership implements Greeting.Members {
         threads.control(() -> {
             String live = peers.liveDirectory(hello.name());
             boolean heardOfFormer = live != null && live.equals(identities.nodeIdOf(hello.name()));
-            if (open.getAsBoolean() && identities.recognise(hello, heardOfFormer)) {
+            if (open.getAsBoolean() && identities.acceptReplacement(hello, heardOfFormer)) {
                 notifyPeers.run();
             }
             then.run();
@@ -228,9 +228,9 @@ public final class Membership implements Greeting.Members {
     }
 
     /** Merges the directory replacements that another node has reported. They may already be known. */
-    void successions(List<Succession> successions) {
+    void successions(List<DirectoryReplacement> successions) {
         threads.control(() -> {
-            if (identities.heard(successions)) {
+            if (identities.mergeReplacements(successions)) {
                 notifyPeers.run();
             }
         });
@@ -298,7 +298,7 @@ public final class Membership implements Greeting.Members {
             replicas.removeFormerMembers();
             return new Made(
                     true,
-                    replicas.create(request.shard(), request.key(), request.birth())
+                    replicas.create(request.shard(), request.key(), request.origin())
                             .text());
         } catch (IllegalArgumentException e) {
             // Debug level is enough, because the requesting leader logs the reason.
@@ -340,7 +340,7 @@ public final class Membership implements Greeting.Members {
         changes.repair();
         RouteTable table = router.table();
         if (table != null) {
-            Set<String> unheard = peers.unheard(catalog.revision());
+            Set<String> unheard = peers.withoutCurrentStatus(catalog.revision());
             members.all().forEach((shard, configuration) -> {
                 ShardRoute route = router.route(shard);
                 if (route != null) {
@@ -371,7 +371,7 @@ public final class Membership implements Greeting.Members {
      * @param shards the shards as this node sees them
      * @param revision this node's catalog revision
      */
-    public @Nullable String hindrance(List<ShardInfo> shards, long revision) {
+    public @Nullable String readinessProblem(List<ShardInfo> shards, long revision) {
         List<Integer> leaderless = shards.stream()
                 .filter(shard -> shard.leader().isEmpty())
                 .map(ShardInfo::id)
@@ -389,7 +389,7 @@ public final class Membership implements Greeting.Members {
         ClusterLayout layout = layout();
         if (directory == null
                 || layout == null
-                || layout.successions().stream().noneMatch(one -> one.nodeId().equals(directory.nodeId()))) {
+                || layout.replacements().stream().noneMatch(one -> one.nodeId().equals(directory.nodeId()))) {
             return null;
         }
         if (peers.isOutdated(revision)) {

@@ -78,7 +78,7 @@ public final class OtherClusters {
      * @param discovered whether this node's discovery lists the other node, which means that both nodes are meant to be
      *     in the same cluster
      */
-    public void heard(PeerAddress stranger, boolean discovered, Hello self) {
+    public void onForeignNode(PeerAddress stranger, boolean discovered, Hello self) {
         ClusterLayout own = self.layout();
         Hello hello = own == null ? null : ask(stranger, discovered, self, own);
         ClusterLayout other = hello == null ? null : hello.layout();

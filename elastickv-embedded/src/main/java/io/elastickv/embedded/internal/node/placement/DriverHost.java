@@ -130,7 +130,7 @@ final class DriverHost implements AutoCloseable {
             driver.raiseVersion(clock.getAsLong());
             publish();
             if (drives && driver.isDue(clock.getAsLong())) {
-                driver.round(clock.getAsLong());
+                driver.runIteration(clock.getAsLong());
                 publish();
                 scale();
             }
@@ -152,7 +152,7 @@ final class DriverHost implements AutoCloseable {
             return;
         }
         scaledMillis = now;
-        scaling.look(
+        scaling.evaluate(
                 driver.state(),
                 past -> driver.hasJustEnded(past, now),
                 observations.nodes(),
@@ -202,7 +202,7 @@ final class DriverHost implements AutoCloseable {
                 default -> decide(request);
             };
         } catch (RefusedException e) {
-            return new Answer(e.isPassing() ? State.LATER : State.REFUSED, String.valueOf(e.getMessage()));
+            return new Answer(e.isTemporary() ? State.LATER : State.REFUSED, String.valueOf(e.getMessage()));
         } catch (IllegalArgumentException e) {
             return Answer.refused(String.valueOf(e.getMessage()));
         } catch (CatalogException e) {

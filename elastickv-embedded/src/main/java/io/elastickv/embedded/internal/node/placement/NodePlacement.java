@@ -106,7 +106,7 @@ public final class NodePlacement implements AutoCloseable {
                 new DecisionLog(self),
                 () -> CatalogState.initial(Objects.requireNonNull(membership.layout())),
                 config.driverSettings(),
-                threads.acting());
+                threads.driverRequests());
         NodeConfig.Scaling scaling = config.placement().scaling();
         this.driver = new DriverHost(
                 context,
@@ -147,7 +147,7 @@ public final class NodePlacement implements AutoCloseable {
      * Returns the newest catalog state that is available without contacting other nodes. Also arranges for later
      * revisions to be saved in the node's data directory.
      */
-    public CatalogState atTheStart(ClusterLayout formed) {
+    public CatalogState initialCatalog(ClusterLayout formed) {
         CatalogState known = CatalogState.initial(formed);
         if (directory != null) {
             CatalogFile file = new CatalogFile(directory.files(), directory.path(), formed.clusterIdText());

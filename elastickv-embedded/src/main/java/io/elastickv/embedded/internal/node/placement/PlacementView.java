@@ -170,7 +170,8 @@ public final class PlacementView {
         CatalogSettings settings = await(
                 deadline(timeout),
                 state -> state.revision() > 0
-                                && peers.unheard(state.revision()).stream().noneMatch(peers::isUp)
+                                && peers.withoutCurrentStatus(state.revision()).stream()
+                                        .noneMatch(peers::isUp)
                         ? state.settings()
                         : null,
                 () -> "this node has not received the current catalog yet");

@@ -70,7 +70,7 @@ final class Reports {
             byte[] bytes = new byte[payload.remaining()];
             payload.get(bytes);
             try {
-                loadTable.heard(LoadReportCodec.decode(bytes), wallMillis.getAsLong());
+                loadTable.put(LoadReportCodec.decode(bytes), wallMillis.getAsLong());
             } catch (IllegalArgumentException e) {
                 LOG.warn("node {}: the load report of node {} cannot be read: {}", self, from, e.getMessage());
             }
@@ -97,7 +97,7 @@ final class Reports {
         MemoryReport memoryReport = reservations.report();
         if (leader.equals(self)) {
             memory.put(self, memoryReport, wallMillis.getAsLong());
-            loadTable.heard(report, wallMillis.getAsLong());
+            loadTable.put(report, wallMillis.getAsLong());
             return;
         }
         send(leader, RpcMethods.MEMORY_REPORT, memoryReport.encode());

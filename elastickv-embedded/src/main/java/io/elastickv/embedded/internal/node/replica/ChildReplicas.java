@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node.replica;
 
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.plan.Descriptions;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -131,20 +131,20 @@ final class ChildReplicas {
                             + " until then the log of shard {} grows",
                     self,
                     shard,
-                    handed.birth().parent(),
+                    handed.origin().parent(),
                     e);
             return;
         }
-        ShardHost parent = hosts.get(handed.birth().parent());
+        ShardHost parent = hosts.get(handed.origin().parent());
         boolean leads = parent != null && parent.group().status().role() == Role.LEADER;
-        boolean preferred = handed.birth().preferredLeader().equals(self);
+        boolean preferred = handed.origin().preferredLeader().equals(self);
         running.start(host, group -> {
             if (handed.proposedHere() && preferred) {
-                group.leadership().leadAtBirth();
+                group.leadership().leadAfterSplit();
             } else if (leads) {
-                group.leadership().campaignAtBirth();
+                group.leadership().campaignAfterSplit();
             } else {
-                group.leadership().greetAtBirth();
+                group.leadership().announceAfterSplit();
                 if (preferred) {
                     group.leadership().campaignSoon();
                 }
@@ -159,8 +159,8 @@ final class ChildReplicas {
                 "node {}: shard {} is here, split off from shard {}: {}",
                 self,
                 shard,
-                handed.birth().parent(),
-                handed.birth().slots().stream().map(Descriptions::slots).collect(Collectors.joining(", ")));
+                handed.origin().parent(),
+                handed.origin().slots().stream().map(Descriptions::slots).collect(Collectors.joining(", ")));
     }
 
     /**
@@ -206,14 +206,14 @@ final class ChildReplicas {
     }
 
     /** Returns whether the local parent replica will still hand over the shard when it reaches the split in its log. */
-    boolean isYetToBeSplitOff(ShardBirth birth) {
-        ShardHost parent = birth.isSplitOff() ? hosts.get(birth.parent()) : null;
+    boolean isYetToBeSplitOff(SplitOrigin origin) {
+        ShardHost parent = origin.isSplitOff() ? hosts.get(origin.parent()) : null;
         if (parent == null || parent.group().status().failed()) {
             return false;
         }
         ShardStateMachine.Ownership now = parent.stateMachine().ownership();
-        return splitOffs.isWaiting(birth.shard())
-                || (now.epoch() < birth.epoch()
-                        && now.slots().contains(birth.slots().get(0).first()));
+        return splitOffs.isWaiting(origin.shard())
+                || (now.epoch() < origin.epoch()
+                        && now.slots().contains(origin.slots().get(0).first()));
     }
 }

@@ -86,7 +86,7 @@ public final class LeaderTracker implements GroupListener {
     @Override
     public void failed(int groupId, String reason, Throwable cause) {
         router.localGone(groupId);
-        tell(groupId, new ClusterEvent.ShardStateChanged(groupId, ShardInfo.State.FAILED));
+        publish(groupId, new ClusterEvent.ShardStateChanged(groupId, ShardInfo.State.FAILED));
     }
 
     /**
@@ -124,14 +124,14 @@ public final class LeaderTracker implements GroupListener {
     public void announce(int shard, long term, @Nullable String leader) {
 
         ShardInfo.State state = leader == null ? ShardInfo.State.NO_LEADER : ShardInfo.State.SERVING;
-        tell(
+        publish(
                 shard,
                 new ClusterEvent.LeaderChanged(shard, term, Optional.ofNullable(leader)),
                 new ClusterEvent.ShardStateChanged(shard, state));
     }
 
     /** Fires the events unless they concern the catalog, which is not a shard and is of no interest to applications. */
-    private void tell(int group, ClusterEvent... news) {
+    private void publish(int group, ClusterEvent... news) {
         if (group != Catalog.GROUP) {
             events.fire(news);
         }

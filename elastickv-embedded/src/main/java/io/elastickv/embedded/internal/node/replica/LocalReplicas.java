@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node.replica;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.ReplicaRecords;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.MemberId;
@@ -194,7 +194,7 @@ public final class LocalReplicas {
      * Requests checkpoints of new child replicas, and notifies each parent once its child is durable. Must be called a
      * few times a second.
      */
-    public synchronized void lookAfterSplits() {
+    public synchronized void checkChildren() {
         children.checkChildren();
     }
 
@@ -217,13 +217,14 @@ public final class LocalReplicas {
      * Creates a replica of {@code shard} at the request of its leader, which then adds it as a learner under
      * {@code key}.
      *
-     * @param told the shard's split origin as the leader knows it, or null for a shard that the cluster was formed with
+     * @param requestedOrigin the shard's split origin as the leader knows it, or null for a shard that the cluster was
+     *     formed with
      * @return the key of the local replica, which differs from {@code key} if a replica already existed
      * @throws IllegalArgumentException if the replica cannot be created at present; the message gives the reason
      */
-    public synchronized ReplicaKey create(int shard, ReplicaKey key, @Nullable ShardBirth told) {
-        ShardBirth birth = register.isOpen() ? register.birth(shard, told) : null;
-        if (birth == null) {
+    public synchronized ReplicaKey create(int shard, ReplicaKey key, @Nullable SplitOrigin requestedOrigin) {
+        SplitOrigin origin = register.isOpen() ? register.birth(shard, requestedOrigin) : null;
+        if (origin == null) {
             throw new IllegalArgumentException("there is no shard " + shard);
         }
         HeldReplicas before = register.held();
@@ -231,9 +232,9 @@ public final class LocalReplicas {
         if (present != null && hosts.containsKey(shard)) {
             return present;
         }
-        if (children.isYetToBeSplitOff(birth)) {
+        if (children.isYetToBeSplitOff(origin)) {
             throw new IllegalArgumentException(
-                    "its replica of shard " + birth.parent() + " has not yet split off shard " + shard);
+                    "its replica of shard " + origin.parent() + " has not yet split off shard " + shard);
         }
         if (present != null) {
             // The replica was registered for a split that the local parent has since skipped. It has never voted or
@@ -247,7 +248,7 @@ public final class LocalReplicas {
         if (before.wasRemoved(shard, key)) {
             throw new IllegalArgumentException("replica " + key.text() + " of shard " + shard + " was removed before");
         }
-        register.add(birth, key);
+        register.add(origin, key);
         ShardHost host;
         try {
             host = factory.create(register.request(shard, null), Math.max(1, hosts.size()));
@@ -268,7 +269,7 @@ public final class LocalReplicas {
      * @param version the version of the new configuration
      * @return false if this was already scheduled
      */
-    public boolean goOnAlone(int shard, long version) {
+    public boolean continueAlone(int shard, long version) {
         return alone.putIfAbsent(shard, version) == null;
     }
 
@@ -276,7 +277,7 @@ public final class LocalReplicas {
      * Reopens, in the background, the replicas that have failed or are to continue as the only member of their group.
      * Must be called a few times a second.
      */
-    public synchronized void reviveFailed() {
+    public synchronized void reopenFailed() {
         Set<Integer> neededParents = neededParents();
         for (ShardHost host : hosts.values()) {
             int shard = host.group().groupId();
@@ -297,8 +298,8 @@ public final class LocalReplicas {
     private Set<Integer> neededParents() {
         Set<Integer> parents = new TreeSet<>();
         for (ShardHost host : hosts.values()) {
-            if (host.birth().isSplitOff() && ReplicaReopener.needsItsParent(host)) {
-                parents.add(host.birth().parent());
+            if (host.origin().isSplitOff() && ReplicaReopener.needsItsParent(host)) {
+                parents.add(host.origin().parent());
             }
         }
         return parents;
@@ -313,7 +314,7 @@ public final class LocalReplicas {
             synchronized (this) {
                 member = register.rename(shard, version);
             }
-            ShardRecovery.goOnAlone(shard, log, new Configuration(version, List.of(member), List.of()));
+            ShardRecovery.continueAlone(shard, log, new Configuration(version, List.of(member), List.of()));
         }
         ShardHost host = factory.create(register.request(shard, handed), Math.max(1, hosts.size()));
         boolean started = false;

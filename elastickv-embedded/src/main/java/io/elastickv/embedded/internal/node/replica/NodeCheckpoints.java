@@ -93,11 +93,11 @@ public final class NodeCheckpoints {
     }
 
     /**
-     * See {@link Checkpointer#spare}. Also prevents checkpoints of a group whose split-off children are not durable
-     * yet.
+     * See {@link Checkpointer#excludeWhile}. Also prevents checkpoints of a group whose split-off children are not
+     * durable yet.
      */
-    public void spare(IntPredicate byOthers) {
-        checkpointer.spare(group -> byOthers.test(group) || hasUnsafeChildren(group));
+    public void excludeWhile(IntPredicate byOthers) {
+        checkpointer.excludeWhile(group -> byOthers.test(group) || hasUnsafeChildren(group));
     }
 
     private boolean hasUnsafeChildren(int group) {
@@ -107,7 +107,7 @@ public final class NodeCheckpoints {
 
     /** Requests a checkpoint of {@code group}, unless one is already requested or in progress. */
     public void require(int group) {
-        if (!checkpointer.attendsTo(group)) {
+        if (!checkpointer.isPending(group)) {
             checkpointer.requestUnhurried(group);
         }
     }

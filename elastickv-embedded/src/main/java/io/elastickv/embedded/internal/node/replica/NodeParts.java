@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.directory.LeaseMark;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.GroupListener;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
@@ -64,8 +64,8 @@ public record NodeParts(
     }
 
     @Override
-    public ShardStateMachine machine(ShardBirth birth) {
-        return birth.newMachine(config.engine());
+    public ShardStateMachine machine(SplitOrigin origin) {
+        return origin.newMachine(config.engine());
     }
 
     @Override
@@ -80,11 +80,11 @@ public record NodeParts(
             ShardStateMachine machine,
             ShardCheckpoints own,
             ShardRecovery.Recovered recovered) {
-        ShardBirth birth = request.birth();
-        int id = birth.shard();
+        SplitOrigin origin = request.origin();
+        int id = origin.shard();
         GroupFrames frames = new GroupFrames(request.memberId());
         RaftCore core = new RaftCore(
-                raftConfig(request.memberId(), birth, replicasHere),
+                raftConfig(request.memberId(), origin, replicasHere),
                 recovered.restored(),
                 System.nanoTime(),
                 config.wallMillis().getAsLong(),
@@ -98,7 +98,7 @@ public record NodeParts(
                 machine,
                 own,
                 listener,
-                birth.preferredLeader(),
+                origin.preferredLeader(),
                 recovered.start());
         if (config.consensus().leaseReads()) {
             group.useLeases(System::nanoTime);
@@ -117,7 +117,7 @@ public record NodeParts(
                 : Optional.of(CommandCodec.encode(Envelope.of(new LossMarker(wallMillis))));
     }
 
-    private RaftConfig raftConfig(String memberId, ShardBirth birth, int replicasHere) {
+    private RaftConfig raftConfig(String memberId, SplitOrigin origin, int replicasHere) {
         RaftConfig defaults = RaftConfig.of(memberId);
         long electionNanos = config.consensus().electionTimeout().toNanos();
         long heartbeatNanos = Math.max(10_000_000L, electionNanos / 10);
@@ -139,7 +139,7 @@ public record NodeParts(
                 MemoryLimits.HERE.uncommittedBytes(),
                 // Followers that are further behind than this cache receive entries from the log on disk.
                 Math.max(LEAST_CACHE_BYTES, MemoryLimits.HERE.cachedBytes() / replicasHere),
-                birth.preferredLeader().equals(config.name()) ? memberId : null,
+                origin.preferredLeader().equals(config.name()) ? memberId : null,
                 leases,
                 defaults.maxSmallAppendBytes());
     }

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ public interface ReplicaParts {
     boolean acceptMemoryLoss();
 
     /** Creates a state machine in the state at the beginning of the shard's log. */
-    ShardStateMachine machine(ShardBirth birth);
+    ShardStateMachine machine(SplitOrigin origin);
 
     /** Creates the object that writes, serves and fetches the replica's checkpoints. */
     ShardCheckpoints checkpoints(int group, ShardStateMachine machine, CheckpointDirectory directory);

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.ReplicaRecords;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.MemberId;
@@ -28,7 +28,7 @@ final class ReplicaRegister {
     private final ReplicaRecords directory;
     private final NodeLog log;
     /** The shards that the cluster was formed with. */
-    private final Map<Integer, ShardBirth> formed = new HashMap<>();
+    private final Map<Integer, SplitOrigin> formed = new HashMap<>();
 
     private volatile @Nullable HeldReplicas held;
     /** Whether the list in memory has entries that are not saved yet. */
@@ -50,7 +50,7 @@ final class ReplicaRegister {
      * @throws IllegalStateException if the directory's files contradict each other
      */
     void open(ClusterLayout layout, boolean known) {
-        layout.groups().forEach(placement -> formed.put(placement.id(), ShardBirth.formed(layout, placement)));
+        layout.groups().forEach(placement -> formed.put(placement.id(), SplitOrigin.formed(layout, placement)));
         HeldReplicas replicas = directory.replicas(layout);
         if (replicas == null) {
             if (known) {
@@ -58,7 +58,7 @@ final class ReplicaRegister {
                         + "' is missing; restore it, or give the node an empty directory: it then comes back as a new"
                         + " member");
             }
-            replicas = HeldReplicas.atTheStart(layout, self, directory.nodeId());
+            replicas = HeldReplicas.initial(layout, self, directory.nodeId());
             directory.saveReplicas(replicas);
         }
         held = replicas;
@@ -93,25 +93,25 @@ final class ReplicaRegister {
      * order. Returns null if none of them has it.
      */
     @Nullable
-    ShardBirth birth(int shard, @Nullable ShardBirth told) {
-        ShardBirth birth = formed.get(shard);
-        birth = birth == null ? held().births().get(shard) : birth;
-        return birth == null ? told : birth;
+    SplitOrigin birth(int shard, @Nullable SplitOrigin requestedOrigin) {
+        SplitOrigin origin = formed.get(shard);
+        origin = origin == null ? held().splitOrigins().get(shard) : origin;
+        return origin == null ? requestedOrigin : origin;
     }
 
     /** Returns the split origin of a shard that has a local replica. */
-    ShardBirth birth(int shard) {
-        ShardBirth birth = birth(shard, null);
-        if (birth == null) {
+    SplitOrigin birth(int shard) {
+        SplitOrigin origin = birth(shard, null);
+        if (origin == null) {
             throw new IllegalStateException("shard " + shard
                     + ": the data directory has a replica, but the shard is not in the layout and has no split origin");
         }
-        return birth;
+        return origin;
     }
 
     /** Durably adds a replica of the shard with the given split origin. */
-    void add(ShardBirth birth, ReplicaKey key) {
-        keep(held().with(birth, key));
+    void add(SplitOrigin origin, ReplicaKey key) {
+        keep(held().with(origin, key));
     }
 
     /**
@@ -158,13 +158,13 @@ final class ReplicaRegister {
      * @return false if this data directory is not a member of the child's group, or its replica was already removed
      */
     boolean admit(SplitOffs.Handed handed) {
-        for (String member : handed.birth().members().members()) {
+        for (String member : handed.origin().members().members()) {
             if (!MemberId.node(member).equals(self)) {
                 continue;
             }
             ReplicaKey key = ReplicaKey.parse(MemberId.key(member));
             if (key.isIn(directory.nodeId()) && !held().wasRemoved(handed.shard(), key)) {
-                held = held().with(handed.birth(), key);
+                held = held().with(handed.origin(), key);
                 unsaved = true;
                 return true;
             }
@@ -186,14 +186,14 @@ final class ReplicaRegister {
      * @param handed the state that the local parent hands over, or null if there is none
      */
     ShardFactory.Request request(int shard, SplitOffs.@Nullable Handed handed) {
-        ShardBirth birth = birth(shard);
+        SplitOrigin origin = birth(shard);
         String member = MemberId.of(self, Objects.requireNonNull(key(shard)).text());
         // A child without its initial state must not consider itself an initial member, because the initial members can
         // elect a leader among themselves.
         boolean begun =
-                !birth.isSplitOff() || handed != null || log.group(shard).firstIndex() > 1;
-        boolean initial = begun && birth.members().contains(member);
-        return new ShardFactory.Request(birth, member, initial ? birth.members() : Configuration.EMPTY, handed);
+                !origin.isSplitOff() || handed != null || log.group(shard).firstIndex() > 1;
+        boolean initial = begun && origin.members().contains(member);
+        return new ShardFactory.Request(origin, member, initial ? origin.members() : Configuration.EMPTY, handed);
     }
 
     /** Returns whether the replica has never written to the log, and so cannot have voted or acknowledged an entry. */

@@ -68,7 +68,7 @@ final class ReplicaReopener {
      * that has no checkpoint yet, unless that child must fetch a snapshot from its leader anyway.
      */
     static boolean hasStateOfItsOwn(ShardHost host) {
-        return !host.birth().isSplitOff()
+        return !host.origin().isSplitOff()
                 || host.checkpoints().isSound()
                 || host.group().replaced() != null;
     }

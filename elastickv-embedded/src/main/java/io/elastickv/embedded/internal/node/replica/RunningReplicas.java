@@ -128,8 +128,8 @@ public final class RunningReplicas {
         hosts.put(shard, host);
         startedNanos.put(shard, nanos.getAsLong());
         recovered.remove(shard);
-        if (host.birth().isSplitOff()) {
-            members.learn(shard, host.birth().members());
+        if (host.origin().isSplitOff()) {
+            members.learn(shard, host.origin().members());
         }
         host.loop().execute(() -> {
             host.group().start();

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -27,7 +27,7 @@ public final class ShardFactory {
     /**
      * Describes a replica to create.
      *
-     * @param birth the split origin of the shard
+     * @param origin the split origin of the shard
      * @param memberId the replica's id as a member of the group
      * @param initial the members before the first log entry, or {@link Configuration#EMPTY} for a replica that was
      *     added later
@@ -35,7 +35,7 @@ public final class ShardFactory {
      *     state
      */
     public record Request(
-            ShardBirth birth, String memberId, Configuration initial, SplitOffs.@Nullable Handed handed) {}
+            SplitOrigin origin, String memberId, Configuration initial, SplitOffs.@Nullable Handed handed) {}
 
     private final String self;
     private final NodeLog log;
@@ -116,9 +116,9 @@ public final class ShardFactory {
      * @throws IllegalStateException if the replica's state is lost or cannot be read
      */
     ShardHost create(Request request, int replicasHere) {
-        int group = request.birth().shard();
+        int group = request.origin().shard();
         SplitOffs.Handed handed = request.handed();
-        ShardStateMachine machine = handed == null ? parts.machine(request.birth()) : handed.child();
+        ShardStateMachine machine = handed == null ? parts.machine(request.origin()) : handed.child();
         machine.onSplit(splitHost);
         boolean made = false;
         try {

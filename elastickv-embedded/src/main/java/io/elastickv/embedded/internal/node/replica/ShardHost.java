@@ -5,7 +5,7 @@ import io.elastickv.embedded.internal.backup.ExportableShard;
 import io.elastickv.embedded.internal.backup.MapExcerpt;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
@@ -38,7 +38,7 @@ public final class ShardHost {
     /** The interval between checks for cleanup work while there is none. */
     private static final long TIDY_LOOK_NANOS = 1_000_000_000L;
 
-    private final ShardBirth birth;
+    private final SplitOrigin origin;
     private final String member;
     private final GroupFrames frames;
     private final ReplicaGroup group;
@@ -60,14 +60,14 @@ public final class ShardHost {
             ShardStateMachine stateMachine,
             ShardCheckpoints checkpoints,
             ShardEndpoint endpoint) {
-        this.birth = made.birth();
+        this.origin = made.origin();
         this.member = made.memberId();
         this.frames = frames;
         this.group = group;
         this.stateMachine = stateMachine;
         this.checkpoints = checkpoints;
         this.endpoint = endpoint;
-        this.preferredLeader = birth.preferredLeader();
+        this.preferredLeader = origin.preferredLeader();
     }
 
     /** Returns the replica's id as a member of its group. */
@@ -137,8 +137,8 @@ public final class ShardHost {
     }
 
     /** Returns the split origin of the shard, which describes how its log began. */
-    public ShardBirth birth() {
-        return birth;
+    public SplitOrigin origin() {
+        return origin;
     }
 
     public ShardStateMachine stateMachine() {
@@ -152,8 +152,8 @@ public final class ShardHost {
      */
     public SplitListener.Owner owner(@Nullable Configuration known) {
         ShardStateMachine.Ownership now = stateMachine.ownership();
-        Configuration by = known == null ? birth.members() : known;
-        return new SplitListener.Owner(birth.shard(), now.epoch(), now.slots().ranges(), ShardMembers.nodes(by));
+        Configuration by = known == null ? origin.members() : known;
+        return new SplitListener.Owner(origin.shard(), now.epoch(), now.slots().ranges(), ShardMembers.nodes(by));
     }
 
     public EventLoop loop() {
@@ -216,7 +216,7 @@ public final class ShardHost {
         boolean idle = applied == appliedAtLastTick;
         appliedAtLastTick = applied;
         // A failure is not retried. The next command then fails in the same way, which fails the replica.
-        boolean more = stateMachine.tidyUp(idle ? TIDY_ENTRIES : 0);
+        boolean more = stateMachine.moveSplitEntries(idle ? TIDY_ENTRIES : 0);
         long pause = more ? TIDY_PAUSE_NANOS : TIDY_LOOK_NANOS - Math.floorMod(nowNanos, TIDY_LOOK_NANOS);
         loop().tickAt(this::tidyUp, nowNanos + pause);
     }
@@ -229,7 +229,7 @@ public final class ShardHost {
         try {
             stateMachine.close();
         } catch (RuntimeException e) {
-            LOG.warn("{}: closing the replica's storage failed", GroupName.of(birth.shard()), e);
+            LOG.warn("{}: closing the replica's storage failed", GroupName.of(origin.shard()), e);
         }
     }
 

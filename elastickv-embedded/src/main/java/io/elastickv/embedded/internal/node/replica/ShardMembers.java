@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.node.directory.Identities;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.placement.catalog.ShardPlacement;
@@ -44,10 +44,10 @@ public final class ShardMembers {
     public void open(ClusterLayout layout, IntFunction<@Nullable ShardRoute> byGroup) {
         for (ShardPlacement placement : layout.groups()) {
             formed.add(placement.id());
-            known.merge(placement.id(), ShardBirth.initial(layout, placement), ShardMembers::later);
+            known.merge(placement.id(), SplitOrigin.initial(layout, placement), ShardMembers::later);
         }
         routes = byGroup;
-        known.forEach(this::tellRoute);
+        known.forEach(this::publishRoute);
     }
 
     private static Configuration later(Configuration one, Configuration other) {
@@ -65,7 +65,7 @@ public final class ShardMembers {
             return false;
         }
         Configuration now = known.merge(shard, committed, ShardMembers::later);
-        tellRoute(shard, now);
+        publishRoute(shard, now);
         return now.version() == committed.version();
     }
 
@@ -75,11 +75,11 @@ public final class ShardMembers {
     }
 
     /** Passes the known members to all routes, including routes that were created recently. */
-    public void tellRoutes() {
-        known.forEach(this::tellRoute);
+    public void publishRoutes() {
+        known.forEach(this::publishRoute);
     }
 
-    private void tellRoute(int shard, Configuration configuration) {
+    private void publishRoute(int shard, Configuration configuration) {
         ShardRoute route = routes.apply(shard);
         if (route != null) {
             route.learnReplicas(epoch(configuration), nodes(configuration));

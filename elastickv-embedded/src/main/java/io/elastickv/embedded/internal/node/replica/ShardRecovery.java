@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.core.EntryKind;
 import io.elastickv.embedded.internal.raft.core.HardState;
 import io.elastickv.embedded.internal.raft.core.LogEntry;
-import io.elastickv.embedded.internal.raft.core.MemoryLoss;
+import io.elastickv.embedded.internal.raft.core.LogLoss;
 import io.elastickv.embedded.internal.raft.core.RestoredState;
 import io.elastickv.embedded.internal.raft.core.TermRun;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
@@ -93,7 +93,7 @@ public final class ShardRecovery {
      *     that was added later
      * @param machine a state machine that is empty or was handed over by a split; holds the recovered state on return
      * @param acceptMemoryLoss whether the group may continue without entries that no replica has any more; see
-     *     {@link MemoryLoss}
+     *     {@link LogLoss}
      * @throws IllegalStateException if the state is lost and no other replica has it; the message names the file, the
      *     offset and the remedy
      */
@@ -153,7 +153,7 @@ public final class ShardRecovery {
      * must never accept messages from the replica, so the replica needs a new identity. The replica is also marked as
      * having lost its memory, so that its first term records the loss.
      */
-    static void goOnAlone(int group, NodeLog log, Configuration alone) {
+    static void continueAlone(int group, NodeLog log, Configuration alone) {
         GroupLog present = log.group(group);
         long term = present.hardState().term() + 1;
         Waiting entry = new Waiting();
@@ -224,7 +224,7 @@ public final class ShardRecovery {
                 List.of(),
                 configuration,
                 configurationEntries,
-                new MemoryLoss(log.forgottenUpToTerm(), acceptMemoryLoss));
+                new LogLoss(log.forgottenUpToTerm(), acceptMemoryLoss));
         long sinceNewest =
                 kept.isEmpty() || loaded == null || kept.get(0).index() == loaded.index() ? replayedBytes : 0;
         return new Recovered(

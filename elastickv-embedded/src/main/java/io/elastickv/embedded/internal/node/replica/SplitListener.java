@@ -35,7 +35,7 @@ public interface SplitListener {
      * @param child the shard that was split off, whose local replica starts shortly
      * @param parent the parent shard with its remaining slots
      */
-    void onShardBorn(Owner child, Owner parent);
+    void onShardCreated(Owner child, Owner parent);
 
     /**
      * Called when a shard has gained slots, or has given up some slots but still owns others. Called on the shard's

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.command.OwnershipCommand;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SplitHost;
 import java.util.List;
@@ -25,17 +25,17 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
      * The state that a split has handed over.
      *
      * @param parent the state machine of the shard whose log contains the split
-     * @param birth the split origin of the child
+     * @param origin the split origin of the child
      * @param child the child's state as of the split; the code that takes this state must close it
      * @param live whether the split was applied by a running replica, and not replayed during recovery
      * @param proposedHere whether this process appended the split to the parent's log as the parent's leader
      */
     public record Handed(
-            ShardStateMachine parent, ShardBirth birth, ShardStateMachine child, boolean live, boolean proposedHere) {
+            ShardStateMachine parent, SplitOrigin origin, ShardStateMachine child, boolean live, boolean proposedHere) {
 
         /** Returns the id of the shard that was split off. */
         public int shard() {
-            return birth.shard();
+            return origin.shard();
         }
 
         /** Releases the parent's log, because the child is durable or will have no replica on this node. */
@@ -82,8 +82,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     /**
      * Sets the listener for future splits. The listener is not notified of splits that are replayed during recovery.
      */
-    public void onSplit(SplitListener told) {
-        listener = told;
+    public void onSplit(SplitListener requestedOrigin) {
+        listener = requestedOrigin;
     }
 
     /**
@@ -98,21 +98,21 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
 
     @Override
     public void split(ShardStateMachine parent, OwnershipCommand.SplitShard split, ShardStateMachine child) {
-        ShardBirth birth =
-                ShardBirth.of(parent.shardId(), split, child.ownership().slots());
+        SplitOrigin origin =
+                SplitOrigin.of(parent.shardId(), split, child.ownership().slots());
         Later later = live;
         boolean here = later != null && proposer.isHere(parent.shardId(), child.appliedIndex());
-        waiting.put(birth.shard(), new Handed(parent, birth, child, later != null, here));
+        waiting.put(origin.shard(), new Handed(parent, origin, child, later != null, here));
         if (later == null) {
             return; // Recovery collects the child from the waiting map.
         }
         ShardStateMachine.Ownership left = parent.ownership();
-        listener.onShardBorn(
-                new SplitListener.Owner(birth.shard(), birth.epoch(), birth.slots(), birth.nodes()),
+        listener.onShardCreated(
+                new SplitListener.Owner(origin.shard(), origin.epoch(), origin.slots(), origin.nodes()),
                 new SplitListener.Owner(
-                        parent.shardId(), left.epoch(), left.slots().ranges(), birth.nodes()));
+                        parent.shardId(), left.epoch(), left.slots().ranges(), origin.nodes()));
         try {
-            later.run(parent.shardId(), () -> taker.accept(birth.shard()));
+            later.run(parent.shardId(), () -> taker.accept(origin.shard()));
         } catch (RejectedExecutionException e) {
             LOG.debug("the node is closing; the next start finds the split in the log", e);
         }

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * revision.
  *
  * <p>If a member loses its data directory, the layout keeps the member's original directory and adds a
- * {@link Succession} for each replacement. Replacements are never removed, and two layouts of the same cluster are
- * merged by taking the union of their replacements. Replacements therefore need no consensus. This is safe because the
- * configurations of the Raft groups, and not the layout, decide what a directory may do.
+ * {@link DirectoryReplacement} for each replacement. Replacements are never removed, and two layouts of the same
+ * cluster are merged by taking the union of their replacements. Replacements therefore need no consensus. This is safe
+ * because the configurations of the Raft groups, and not the layout, decide what a directory may do.
  *
  * <p>Files and messages contain the layout as text in one of three formats:
  *
@@ -48,9 +48,9 @@ public final class ClusterLayout {
     private static final String HEADER = "elastickv-layout 1";
     private static final String HEADER_WITH_SUCCESSIONS = "elastickv-layout 2";
     private static final String HEADER_WITH_ROSTER = "elastickv-layout 3";
-    private static final Comparator<Succession> ORDER = Comparator.comparing(Succession::node)
-            .thenComparingLong(Succession::since)
-            .thenComparing(Succession::nodeId);
+    private static final Comparator<DirectoryReplacement> ORDER = Comparator.comparing(DirectoryReplacement::node)
+            .thenComparingLong(DirectoryReplacement::since)
+            .thenComparing(DirectoryReplacement::nodeId);
 
     /**
      * The nodes that store data, as of one revision of the catalog.
@@ -69,7 +69,7 @@ public final class ClusterLayout {
 
     private final List<Member> members;
     private final @Nullable Roster roster;
-    private final List<Succession> successions;
+    private final List<DirectoryReplacement> replacements;
     private final int shards;
     private final int replicationFactor;
     private final byte[] clusterId;
@@ -91,7 +91,7 @@ public final class ClusterLayout {
             int shards,
             int replicationFactor,
             @Nullable Roster roster,
-            List<Succession> successions) {
+            List<DirectoryReplacement> replacements) {
         if (members.isEmpty()) {
             throw new IllegalArgumentException("a cluster needs at least one member");
         }
@@ -114,9 +114,9 @@ public final class ClusterLayout {
         this.shards = shards;
         this.replicationFactor = replicationFactor;
         this.roster = roster;
-        List<Succession> ordered = new ArrayList<>(successions);
+        List<DirectoryReplacement> ordered = new ArrayList<>(replacements);
         ordered.sort(ORDER);
-        this.successions = List.copyOf(ordered);
+        this.replacements = List.copyOf(ordered);
         this.clusterId = digest(formation());
     }
 
@@ -159,7 +159,7 @@ public final class ClusterLayout {
         if (other == null || (roster != null && other.revision <= roster.revision) || other.members.equals(members())) {
             return this;
         }
-        return new ClusterLayout(members, shards, replicationFactor, other, successions);
+        return new ClusterLayout(members, shards, replicationFactor, other, replacements);
     }
 
     /** Returns whether the other layout has a newer roster than this layout. */
@@ -168,18 +168,18 @@ public final class ClusterLayout {
     }
 
     /** Returns the directory replacements, ordered by node and then from oldest to newest. */
-    public List<Succession> successions() {
-        return successions;
+    public List<DirectoryReplacement> replacements() {
+        return replacements;
     }
 
     /** Returns the identity of the current data directory of {@code node}, or null if the node is not a member. */
     public @Nullable String nodeIdOf(String node) {
         Member member = member(node).orElse(null);
         String current = member == null ? null : member.nodeId();
-        for (Succession succession : successions) {
+        for (DirectoryReplacement replacement : replacements) {
             // Replacements from before the member joined belong to a former member with the same name.
-            if (member != null && succession.node().equals(node) && succession.since() > member.since()) {
-                current = succession.nodeId();
+            if (member != null && replacement.node().equals(node) && replacement.since() > member.since()) {
+                current = replacement.nodeId();
             }
         }
         return current;
@@ -190,9 +190,9 @@ public final class ClusterLayout {
         Member known = new Member(node, "", 0, nodeId);
         return isOf(members, known)
                 || isOf(members(), known)
-                || successions.stream()
-                        .anyMatch(succession -> succession.node().equals(node)
-                                && succession.nodeId().equals(nodeId));
+                || replacements.stream()
+                        .anyMatch(replacement -> replacement.node().equals(node)
+                                && replacement.nodeId().equals(nodeId));
     }
 
     private static boolean isOf(List<Member> members, Member known) {
@@ -212,25 +212,25 @@ public final class ClusterLayout {
         Member member =
                 member(node).orElseThrow(() -> new IllegalArgumentException("the cluster has no member named " + node));
         long since = Math.max(millis, member.since() + 1);
-        List<Succession> more = new ArrayList<>(successions);
+        List<DirectoryReplacement> more = new ArrayList<>(replacements);
         String key = ReplicaKey.directoryOf(nodeId);
         boolean taken = key.equals(ReplicaKey.directoryOf(member.nodeId()));
-        for (Succession succession : successions) {
-            if (succession.node().equals(node)) {
-                since = Math.max(since, succession.since() + 1);
-                taken |= key.equals(ReplicaKey.directoryOf(succession.nodeId()));
+        for (DirectoryReplacement replacement : replacements) {
+            if (replacement.node().equals(node)) {
+                since = Math.max(since, replacement.since() + 1);
+                taken |= key.equals(ReplicaKey.directoryOf(replacement.nodeId()));
             }
         }
         if (taken) {
             throw new IllegalArgumentException(
                     "node " + node + " has already used a data directory with the identity " + key);
         }
-        more.add(new Succession(node, since, nodeId));
+        more.add(new DirectoryReplacement(node, since, nodeId));
         return new ClusterLayout(members, shards, replicationFactor, roster, more);
     }
 
     /**
-     * Returns a layout with the {@link #successions} of both layouts and the newer of the two rosters. Returns this
+     * Returns a layout with the {@link #replacements} of both layouts and the newer of the two rosters. Returns this
      * layout if the other layout adds nothing.
      *
      * @throws IllegalArgumentException if the other layout belongs to a different cluster
@@ -240,26 +240,26 @@ public final class ClusterLayout {
             throw new IllegalArgumentException("cannot merge the layout of cluster " + other.clusterIdText()
                     + " into the layout of cluster " + clusterIdText());
         }
-        return with(other.roster).merged(other.successions);
+        return with(other.roster).merged(other.replacements);
     }
 
     /**
      * Returns a layout that also contains the given directory replacements, or this layout if none of them is new.
      * Replacements for nodes that are neither current nor initial members are ignored.
      */
-    public ClusterLayout merged(List<Succession> others) {
-        Map<String, Succession> all = new LinkedHashMap<>();
-        for (Succession one : successions) {
+    public ClusterLayout merged(List<DirectoryReplacement> others) {
+        Map<String, DirectoryReplacement> all = new LinkedHashMap<>();
+        for (DirectoryReplacement one : replacements) {
             all.put(one.node() + ' ' + one.nodeId(), one);
         }
-        for (Succession one : others) {
+        for (DirectoryReplacement one : others) {
             if (member(one.node()).isPresent()
                     || members.stream().anyMatch(initial -> initial.name().equals(one.node()))) {
                 all.merge(one.node() + ' ' + one.nodeId(), one, (a, b) -> a.since() >= b.since() ? a : b);
             }
         }
         ClusterLayout merged = new ClusterLayout(members, shards, replicationFactor, roster, List.copyOf(all.values()));
-        return merged.successions.equals(successions) ? this : merged;
+        return merged.replacements.equals(replacements) ? this : merged;
     }
 
     /** Returns the number of shards with which the cluster was formed. */
@@ -315,7 +315,7 @@ public final class ClusterLayout {
     }
 
     private String body() {
-        if (successions.isEmpty() && roster == null) {
+        if (replacements.isEmpty() && roster == null) {
             return formation();
         }
         StringBuilder text = new StringBuilder(roster == null ? HEADER_WITH_SUCCESSIONS : HEADER_WITH_ROSTER);
@@ -334,9 +334,10 @@ public final class ClusterLayout {
                         .append('\n');
             }
         }
-        for (Succession succession : successions) {
+        for (DirectoryReplacement replacement : replacements) {
             text.append("successor=")
-                    .append(String.join(" ", succession.node(), Long.toString(succession.since()), succession.nodeId()))
+                    .append(String.join(
+                            " ", replacement.node(), Long.toString(replacement.since()), replacement.nodeId()))
                     .append('\n');
         }
         return text.toString();
@@ -386,7 +387,7 @@ public final class ClusterLayout {
         long revision = -1;
         List<Member> members = new ArrayList<>();
         List<Member> nodes = new ArrayList<>();
-        List<Succession> successions = new ArrayList<>();
+        List<DirectoryReplacement> replacements = new ArrayList<>();
         for (String line : lines.subList(1, lines.size())) {
             String[] fields = line.substring(line.indexOf('=') + 1).split(" ", -1);
             switch (line.substring(0, Math.max(0, line.indexOf('=')))) {
@@ -404,13 +405,13 @@ public final class ClusterLayout {
                 }
                 case "successor" -> {
                     checkFields("a successor", fields, 3);
-                    successions.add(new Succession(fields[0], Long.parseLong(fields[1]), fields[2]));
+                    replacements.add(new DirectoryReplacement(fields[0], Long.parseLong(fields[1]), fields[2]));
                 }
                 default -> throw new IllegalArgumentException("the cluster layout has an unknown line");
             }
         }
         Roster roster = revision < 0 ? null : new Roster(revision, nodes);
-        return new ClusterLayout(members, shards, replication, roster, successions);
+        return new ClusterLayout(members, shards, replication, roster, replacements);
     }
 
     private static void checkFields(String what, String[] fields, int count) {

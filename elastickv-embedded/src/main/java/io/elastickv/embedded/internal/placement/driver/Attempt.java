@@ -42,7 +42,7 @@ final class Attempt {
     }
 
     /** Records an answer and returns the same answer. */
-    Answer heard(Answer answer, long now) {
+    Answer recordAnswer(Answer answer, long now) {
         if (answer.state() == Answer.State.NO_LEADER) {
             unansweredMillis = now;
         } else if (texts.size() < MAX_TEXTS && texts.add(answer.text())) {
@@ -56,8 +56,8 @@ final class Attempt {
     }
 
     /** Returns whether enough time has passed to assume that no unanswered request will still take effect. */
-    boolean hasSettled(Scene scene) {
-        return scene.now() - unansweredMillis >= scene.settings().settleMillis();
+    boolean hasSettled(DriverContext context) {
+        return context.now() - unansweredMillis >= context.settings().settleMillis();
     }
 
     /** Returns true on the first call only, so that a stalled step is reported once. */

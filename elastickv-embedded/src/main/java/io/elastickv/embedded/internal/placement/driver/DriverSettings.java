@@ -15,7 +15,7 @@ import io.elastickv.embedded.internal.placement.plan.PlanSettings;
  *     succeeds within about a second or not at all
  * @param settleMillis the time for which an unanswered replica change is assumed to be able to take effect. The change
  *     is not recorded as undone before this time has passed. Splits and merges are fenced instead.
- * @param strayMillis the interval between searches for groups that are not in the catalog
+ * @param orphanSearchMillis the interval between searches for groups that are not in the catalog
  * @param passes the maximum number of consecutive steps that an operation executes before the driver turns to other
  *     work
  */
@@ -26,7 +26,7 @@ public record DriverSettings(
         long halfDoneMillis,
         long transferMillis,
         long settleMillis,
-        long strayMillis,
+        long orphanSearchMillis,
         int passes) {
 
     /** The default settings. */
@@ -36,6 +36,13 @@ public record DriverSettings(
     /** Returns a copy with the given planner settings. */
     public DriverSettings with(PlanSettings other) {
         return new DriverSettings(
-                other, planMillis, stallMillis, halfDoneMillis, transferMillis, settleMillis, strayMillis, passes);
+                other,
+                planMillis,
+                stallMillis,
+                halfDoneMillis,
+                transferMillis,
+                settleMillis,
+                orphanSearchMillis,
+                passes);
     }
 }

@@ -29,41 +29,41 @@ final class MergeSteps implements Steps {
     }
 
     @Override
-    public Advance step(CatalogOperation operation, Scene scene, Attempt attempt) {
+    public StepResult step(CatalogOperation operation, DriverContext context, Attempt attempt) {
         Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
-        CatalogShard left = scene.catalog().group(merge.shard());
-        CatalogShard right = scene.catalog().group(merge.right());
+        CatalogShard left = context.catalog().group(merge.shard());
+        CatalogShard right = context.catalog().group(merge.right());
         if (left == null) {
-            return Advance.failed("there is no shard " + merge.shard(), edit -> {});
+            return StepResult.failed("there is no shard " + merge.shard(), edit -> {});
         }
         return switch (operation.at().phase()) {
-            case MEASURE -> right == null ? Advance.STAY : measure(operation, left, right, scene, attempt);
-            case GIVE -> right == null ? Advance.STAY : give(operation, left, right, scene, attempt);
-            case ABSORB -> right == null ? Advance.STAY : absorb(operation, left, right, scene, attempt);
-            case DROP -> drop(operation, merge, scene, attempt);
-            default -> delete(merge, scene, attempt);
+            case MEASURE -> right == null ? StepResult.STAY : measure(operation, left, right, context, attempt);
+            case GIVE -> right == null ? StepResult.STAY : give(operation, left, right, context, attempt);
+            case ABSORB -> right == null ? StepResult.STAY : absorb(operation, left, right, context, attempt);
+            case DROP -> drop(operation, merge, context, attempt);
+            default -> delete(merge, context, attempt);
         };
     }
 
     @Override
-    public Advance giveUp(CatalogOperation operation, Scene scene, Attempt attempt, String why) {
+    public StepResult abort(CatalogOperation operation, DriverContext context, Attempt attempt, String why) {
         Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
-        CatalogShard right = scene.catalog().group(merge.right());
+        CatalogShard right = context.catalog().group(merge.right());
         return switch (operation.at().phase()) {
-            case MEASURE -> aborted(operation, merge, scene, why);
+            case MEASURE -> aborted(operation, merge, context, why);
             case GIVE -> {
                 CatalogShard whole =
-                        right == null ? null : Steps.fence(right, operation.at().epoch(), scene);
-                yield whole == null ? Advance.STAY : aborted(operation, merge, whole, scene, why);
+                        right == null ? null : Steps.fence(right, operation.at().epoch(), context);
+                yield whole == null ? StepResult.STAY : aborted(operation, merge, whole, context, why);
             }
             // A released chunk must be absorbed, and an absorbed chunk must be deleted. No other operation would finish
             // this work, so the merge cannot be aborted here.
-            case ABSORB, DROP -> Advance.STAY;
+            case ABSORB, DROP -> StepResult.STAY;
             default ->
-                Advance.done(
+                StepResult.done(
                         "all slots are merged, but some replicas of shard " + merge.right()
                                 + " have not been deleted yet: " + why,
-                        edit -> merged(edit, merge, scene));
+                        edit -> merged(edit, merge, context));
         };
     }
 
@@ -73,18 +73,23 @@ final class MergeSteps implements Steps {
         return operation.at().number() > 1 && (phase == Phase.MEASURE || phase == Phase.GIVE);
     }
 
-    private Advance aborted(CatalogOperation operation, Operation.MergeShards merge, Scene scene, String why) {
+    private StepResult aborted(
+            CatalogOperation operation, Operation.MergeShards merge, DriverContext context, String why) {
         return isHalfDone(operation)
-                ? Advance.failed(
+                ? StepResult.failed(
                         "only some slots are merged, and the remaining slots stay in the right shard: " + why,
-                        edit -> stampBoth(edit, merge, scene.now()))
-                : Advance.undone(why, edit -> stampBoth(edit, merge, scene.now()));
+                        edit -> stampBoth(edit, merge, context.now()))
+                : StepResult.undone(why, edit -> stampBoth(edit, merge, context.now()));
     }
 
-    private Advance aborted(
-            CatalogOperation operation, Operation.MergeShards merge, CatalogShard right, Scene scene, String why) {
-        Advance end = aborted(operation, merge, scene, why);
-        return new Advance(end.next(), end.outcome(), end.why(), edit -> {
+    private StepResult aborted(
+            CatalogOperation operation,
+            Operation.MergeShards merge,
+            CatalogShard right,
+            DriverContext context,
+            String why) {
+        StepResult end = aborted(operation, merge, context, why);
+        return new StepResult(end.next(), end.outcome(), end.why(), edit -> {
             edit.put(right);
             end.change().accept(edit);
         });
@@ -95,77 +100,82 @@ final class MergeSteps implements Steps {
         Steps.stampFailure(edit, merge.right(), now);
     }
 
-    private Advance measure(
-            CatalogOperation operation, CatalogShard left, CatalogShard right, Scene scene, Attempt attempt) {
+    private StepResult measure(
+            CatalogOperation operation, CatalogShard left, CatalogShard right, DriverContext context, Attempt attempt) {
         Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
-        Ownership owned = scene.actions().ownership(right.id());
+        Ownership owned = context.actions().ownership(right.id());
         if (owned == null) {
-            attempt.heard(Answer.noLeader("shard " + right.id() + " does not answer"), scene.now());
-            return Advance.STAY;
+            attempt.recordAnswer(Answer.noLeader("shard " + right.id() + " does not answer"), context.now());
+            return StepResult.STAY;
         }
         Ownership.Given given = owned.given();
         if (given != null && given.epoch() <= right.epoch()) {
             // An aborted merge left this chunk behind. The catalog shows that the chunk was absorbed, so its data can
             // be deleted.
-            attempt.heard(scene.actions().drop(right.id(), given.epoch()), scene.now());
-            return Advance.STAY;
+            attempt.recordAnswer(context.actions().drop(right.id(), given.epoch()), context.now());
+            return StepResult.STAY;
         }
         if (given != null) {
             // Another driver has released a chunk in the meantime, and the chunk must be absorbed.
             boolean fits = given.to() == left.id()
                     && given.slots().first() == right.slots().first();
             return fits
-                    ? Advance.to(operation.at().then(Phase.ABSORB, scene.now()).moving(given.epoch(), given.slots()))
-                    : Advance.STAY;
+                    ? StepResult.to(
+                            operation.at().then(Phase.ABSORB, context.now()).moving(given.epoch(), given.slots()))
+                    : StepResult.STAY;
         }
         Actions.Measure measured =
-                scene.actions().measure(right.id(), right.slots().first());
-        Answer answer = attempt.heard(measured.answer(), scene.now());
+                context.actions().measure(right.id(), right.slots().first());
+        Answer answer = attempt.recordAnswer(measured.answer(), context.now());
         return switch (answer.state()) {
             case DONE -> {
                 int last = Math.min(measured.last(), right.slots().last());
                 SlotRange piece = new SlotRange(right.slots().first(), last);
                 long epoch = Math.max(left.epoch(), right.epoch()) + 1;
-                yield Advance.to(operation.at().then(Phase.GIVE, scene.now()).moving(epoch, piece));
+                yield StepResult.to(
+                        operation.at().then(Phase.GIVE, context.now()).moving(epoch, piece));
             }
-            case REFUSED -> aborted(operation, merge, scene, answer.text());
-            default -> Advance.STAY;
+            case REFUSED -> aborted(operation, merge, context, answer.text());
+            default -> StepResult.STAY;
         };
     }
 
-    private Advance give(
-            CatalogOperation operation, CatalogShard left, CatalogShard right, Scene scene, Attempt attempt) {
+    private StepResult give(
+            CatalogOperation operation, CatalogShard left, CatalogShard right, DriverContext context, Attempt attempt) {
         CatalogOperation.At at = operation.at();
-        Answer answer = attempt.heard(
-                scene.actions().give(right.id(), right.epoch(), at.epoch(), piece(at), left.id()), scene.now());
+        Answer answer = attempt.recordAnswer(
+                context.actions().give(right.id(), right.epoch(), at.epoch(), piece(at), left.id()), context.now());
         if (answer.state() == Answer.State.LATER) {
-            return Advance.STAY;
+            return StepResult.STAY;
         }
-        Ownership owned = scene.actions().ownership(right.id());
+        Ownership owned = context.actions().ownership(right.id());
         if (owned == null) {
-            return Advance.STAY;
+            return StepResult.STAY;
         }
         if (new Ownership.Given(at.epoch(), piece(at), left.id()).equals(owned.given())) {
-            return Advance.to(at.then(Phase.ABSORB, scene.now()).moving(at.epoch(), piece(at)));
+            return StepResult.to(at.then(Phase.ABSORB, context.now()).moving(at.epoch(), piece(at)));
         }
         CatalogShard whole = Steps.fenced(right, owned);
         if (whole != null) {
             Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
-            return aborted(operation, merge, whole, scene, Steps.whyFenced(operation));
+            return aborted(operation, merge, whole, context, Steps.whyFenced(operation));
         }
-        return answer.state() == Answer.State.REFUSED ? giveUp(operation, scene, attempt, answer.text()) : Advance.STAY;
+        return answer.state() == Answer.State.REFUSED
+                ? abort(operation, context, attempt, answer.text())
+                : StepResult.STAY;
     }
 
-    private static Advance absorb(
-            CatalogOperation operation, CatalogShard left, CatalogShard right, Scene scene, Attempt attempt) {
+    private static StepResult absorb(
+            CatalogOperation operation, CatalogShard left, CatalogShard right, DriverContext context, Attempt attempt) {
         CatalogOperation.At at = operation.at();
         SlotRange piece = piece(at);
         boolean isLast = piece.last() == right.slots().last();
-        Answer answer = attempt.heard(scene.actions().absorb(left.id(), right.id(), at.epoch(), piece), scene.now());
-        if (!answer.isDone() && !hasAbsorbed(left, at.epoch(), piece, scene)) {
-            return Advance.STAY;
+        Answer answer =
+                attempt.recordAnswer(context.actions().absorb(left.id(), right.id(), at.epoch(), piece), context.now());
+        if (!answer.isDone() && !hasAbsorbed(left, at.epoch(), piece, context)) {
+            return StepResult.STAY;
         }
-        return Advance.to(at.then(Phase.DROP, scene.now()).moving(at.epoch(), piece), edit -> {
+        return StepResult.to(at.then(Phase.DROP, context.now()).moving(at.epoch(), piece), edit -> {
             CatalogShard taking = left.owning(new SlotRange(left.slots().first(), piece.last()), at.epoch());
             for (RelievedKey key : right.relieved()) {
                 taking = piece.contains(key.slot()) ? taking.relieving(key) : taking;
@@ -177,7 +187,7 @@ final class MergeSteps implements Steps {
                 // have been removed from the group without being notified. After the shard is deleted, no leader is
                 // left to notify that replica.
                 edit.put(new Tombstone(
-                        right.id(), List.copyOf(scene.catalog().nodes().keySet())));
+                        right.id(), List.copyOf(context.catalog().nodes().keySet())));
             } else {
                 edit.put(right.owning(
                         new SlotRange(piece.last() + 1, right.slots().last()), at.epoch()));
@@ -190,47 +200,48 @@ final class MergeSteps implements Steps {
      * may be impossible, because the request goes to the right shard, and nothing is routed to the right shard after
      * its last chunk has moved.
      */
-    private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, Scene scene) {
-        Ownership owned = scene.actions().ownership(left.id());
+    private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, DriverContext context) {
+        Ownership owned = context.actions().ownership(left.id());
         return owned != null
                 && owned.epoch() >= epoch
                 && owned.slots().stream()
                         .anyMatch(range -> range.contains(piece.first()) && range.contains(piece.last()));
     }
 
-    private static Advance drop(CatalogOperation operation, Operation.MergeShards merge, Scene scene, Attempt attempt) {
+    private static StepResult drop(
+            CatalogOperation operation, Operation.MergeShards merge, DriverContext context, Attempt attempt) {
         CatalogOperation.At at = operation.at();
-        boolean empty = scene.catalog().group(merge.right()) == null;
+        boolean empty = context.catalog().group(merge.right()) == null;
         if (!empty
-                && !attempt.heard(scene.actions().drop(merge.right(), at.epoch()), scene.now())
+                && !attempt.recordAnswer(context.actions().drop(merge.right(), at.epoch()), context.now())
                         .isDone()) {
-            return Advance.STAY;
+            return StepResult.STAY;
         }
         // The last chunk does not have to be deleted separately, because the whole shard is deleted next.
-        return Advance.to(at.then(empty ? Phase.DELETE : Phase.MEASURE, scene.now()));
+        return StepResult.to(at.then(empty ? Phase.DELETE : Phase.MEASURE, context.now()));
     }
 
-    private static Advance delete(Operation.MergeShards merge, Scene scene, Attempt attempt) {
-        Tombstone tombstone = scene.catalog().tombstones().get(merge.right());
+    private static StepResult delete(Operation.MergeShards merge, DriverContext context, Attempt attempt) {
+        Tombstone tombstone = context.catalog().tombstones().get(merge.right());
         List<String> all = tombstone == null ? List.of() : tombstone.nodes();
-        List<String> up = all.stream().filter(scene::isUp).toList();
+        List<String> up = all.stream().filter(context::isUp).toList();
         if (!up.isEmpty()
-                && !attempt.heard(scene.actions().removeShard(merge.right(), up), scene.now())
+                && !attempt.recordAnswer(context.actions().removeShard(merge.right(), up), context.now())
                         .isDone()) {
-            return Advance.STAY;
+            return StepResult.STAY;
         }
         // Nodes that are down stay in the tombstone and delete their replicas when they return.
         List<String> left = all.stream().filter(node -> !up.contains(node)).toList();
-        return Advance.done("", edit -> {
+        return StepResult.done("", edit -> {
             edit.put(new Tombstone(merge.right(), left));
-            merged(edit, merge, scene);
+            merged(edit, merge, context);
         });
     }
 
-    private static void merged(CatalogEdit edit, Operation.MergeShards merge, Scene scene) {
+    private static void merged(CatalogEdit edit, Operation.MergeShards merge, DriverContext context) {
         CatalogShard left = edit.group(merge.shard());
         if (left != null) {
-            edit.put(left.with(left.stamps().merged(scene.now())));
+            edit.put(left.with(left.stamps().merged(context.now())));
         }
     }
 

@@ -19,13 +19,13 @@ import java.util.Set;
 /** Checks that an operation may begin: its subject exists, has not changed since planning, and is not busy. */
 final class OperationChecks {
 
-    private final Scene scene;
+    private final DriverContext context;
     private final CatalogState catalog;
     private final Set<Integer> busy;
 
-    OperationChecks(Scene scene) {
-        this.scene = scene;
-        this.catalog = scene.catalog();
+    OperationChecks(DriverContext context) {
+        this.context = context;
+        this.catalog = context.catalog();
         this.busy = catalog.busyGroups();
     }
 
@@ -63,8 +63,8 @@ final class OperationChecks {
     /** Admits an operator's request, for which the planner has not checked that the nodes have enough memory. */
     void admitRequested(Operation operation, Observations observations) throws RefusedException {
         admit(operation);
-        Views views = new Views(scene, observations.sizes());
-        String shortage = Planner.checkMemory(operation, views.shards(), observations.loads(), scene.now());
+        Views views = new Views(context, observations.sizes());
+        String shortage = Planner.checkMemory(operation, views.shards(), observations.loads(), context.now());
         require(shortage == null, operation.description() + " is refused because " + shortage);
     }
 
@@ -78,7 +78,7 @@ final class OperationChecks {
                 name(id) + " has changed since the operation was planned: its epoch is " + shard.epoch()
                         + " instead of " + epoch);
         if (busy.contains(id)) {
-            throw RefusedException.forNow(name(id) + " is busy: " + doing(id));
+            throw RefusedException.temporary(name(id) + " is busy: " + doing(id));
         }
         return shard;
     }
@@ -94,14 +94,16 @@ final class OperationChecks {
 
     private void replicas(CatalogShard shard, Operation operation) throws RefusedException {
         int id = shard.id();
-        ReplicaSet known = scene.members().get(id);
+        ReplicaSet known = context.members().get(id);
         if (known == null) {
-            throw RefusedException.forNow("the replicas of " + name(id) + " are not known yet; try again shortly");
+            throw RefusedException.temporary("the replicas of " + name(id) + " are not known yet; try again shortly");
         }
         if (operation instanceof Operation.OfReplicas change) {
             String removes = change.removes();
             String adds = change.adds();
-            require(removes == null || scene.replica(id, removes) != null, name(id) + " has no replica on " + removes);
+            require(
+                    removes == null || context.replica(id, removes) != null,
+                    name(id) + " has no replica on " + removes);
             if (adds != null) {
                 target(id, adds);
             } else {
@@ -110,7 +112,7 @@ final class OperationChecks {
                         name(id) + " has no other replica; add a replica before removing this one");
             }
         } else if (operation instanceof Operation.TransferLeader transfer) {
-            ReplicaState replica = scene.replica(id, transfer.to());
+            ReplicaState replica = context.replica(id, transfer.to());
             require(
                     replica != null && replica.voter(),
                     name(id) + " has no replica on " + transfer.to() + " that can become the leader");
@@ -121,15 +123,15 @@ final class OperationChecks {
         CatalogNode known = catalog.nodes().get(node);
         require(known != null, "there is no node " + node + " that stores data");
         if (known != null && known.lifecycle() == NodeState.Lifecycle.JOINING) {
-            throw RefusedException.forNow("node " + node + " is still joining; try again shortly");
+            throw RefusedException.temporary("node " + node + " is still joining; try again shortly");
         }
         require(
                 known == null || known.lifecycle() == NodeState.Lifecycle.ACTIVE,
                 "node " + node + " is draining and accepts no new replicas");
-        if (!scene.isUp(node)) {
-            throw RefusedException.forNow("node " + node + " does not answer");
+        if (!context.isUp(node)) {
+            throw RefusedException.temporary("node " + node + " does not answer");
         }
-        ReplicaState replica = scene.replica(id, node);
+        ReplicaState replica = context.replica(id, node);
         require(replica == null || !replica.voter(), name(id) + " already has a replica on " + node);
     }
 
@@ -165,7 +167,7 @@ final class OperationChecks {
                     !running.operation().concerns(release.node()),
                     running.operation().description() + " (operation " + running.id() + ")");
         }
-        String why = scene.whyNotEmpty(release.node());
+        String why = context.whyNotEmpty(release.node());
         require(why == null, "node " + release.node() + " is not empty: " + why);
     }
 

@@ -18,10 +18,10 @@ final class OrphanGroups {
     private OrphanGroups() {}
 
     /** Returns the orphan groups by id. Groups that have a tombstone or no replicas are omitted. */
-    static Map<Integer, ReplicaSet> find(Scene scene) {
-        Map<Integer, ReplicaSet> orphans = new TreeMap<>(scene.members());
-        orphans.keySet().retainAll(scene.catalog().orphans(scene.members().keySet()));
-        orphans.keySet().removeAll(scene.catalog().tombstones().keySet());
+    static Map<Integer, ReplicaSet> find(DriverContext context) {
+        Map<Integer, ReplicaSet> orphans = new TreeMap<>(context.members());
+        orphans.keySet().retainAll(context.catalog().orphans(context.members().keySet()));
+        orphans.keySet().removeAll(context.catalog().tombstones().keySet());
         orphans.values().removeIf(members -> members.replicas().isEmpty());
         return orphans;
     }
@@ -30,17 +30,17 @@ final class OrphanGroups {
      * Deletes the remaining replicas of merged shards on the nodes that are reachable, and removes those nodes from the
      * tombstones.
      */
-    static void bury(Scene scene, CatalogEdit edit) {
-        Set<Integer> busy = scene.catalog().busyGroups();
-        for (Tombstone tombstone : scene.catalog().tombstones().values()) {
+    static void deleteMergedReplicas(DriverContext context, CatalogEdit edit) {
+        Set<Integer> busy = context.catalog().busyGroups();
+        for (Tombstone tombstone : context.catalog().tombstones().values()) {
             if (busy.contains(tombstone.shard())) {
                 continue;
             }
             List<String> left = new ArrayList<>(tombstone.nodes());
-            left.retainAll(scene.catalog().nodes().keySet());
-            List<String> up = left.stream().filter(scene::isUp).toList();
+            left.retainAll(context.catalog().nodes().keySet());
+            List<String> up = left.stream().filter(context::isUp).toList();
             if (!up.isEmpty()
-                    && scene.actions().removeShard(tombstone.shard(), up).isDone()) {
+                    && context.actions().removeShard(tombstone.shard(), up).isDone()) {
                 left.removeAll(up);
             }
             if (left.size() < tombstone.nodes().size()) {
@@ -52,10 +52,10 @@ final class OrphanGroups {
     /**
      * Deletes the orphan group if it owns no slots. Returns a description of the decision, or null if nothing was done.
      */
-    static @Nullable String settle(int orphan, ReplicaSet members, Scene scene) {
-        Ownership owned = scene.actions().ownership(orphan);
+    static @Nullable String settle(int orphan, ReplicaSet members, DriverContext context) {
+        Ownership owned = context.actions().ownership(orphan);
         boolean empty = owned != null && owned.slots().isEmpty() && owned.given() == null;
-        return empty && scene.actions().removeShard(orphan, members.nodes()).isDone()
+        return empty && context.actions().removeShard(orphan, members.nodes()).isDone()
                 ? "shard " + orphan + " was deleted because it owns no slots"
                 : null;
     }

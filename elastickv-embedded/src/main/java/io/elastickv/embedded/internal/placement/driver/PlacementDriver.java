@@ -27,7 +27,7 @@ import java.util.function.Supplier;
  * Executes the operations that the {@link Planner} proposes and that operators request. The driver runs on the node
  * that leads the catalog's group.
  *
- * <p>The driver works in iterations (see {@link #round}). Each iteration executes the next step of every running
+ * <p>The driver works in iterations (see {@link #runIteration}). Each iteration executes the next step of every running
  * operation, records the results in the catalog, runs the planner, and starts new operations. All data that a step
  * needs is stored in the catalog before the step is executed, so a driver on another node can continue any operation.
  *
@@ -45,11 +45,11 @@ public final class PlacementDriver {
     private final EventSink events;
     private final Supplier<CatalogState> initial;
     private final DriverSettings settings;
-    private final Stepping stepping;
+    private final StepRunner stepRunner;
     private final MemoryWarnings warnings;
 
     private CatalogState state = CatalogState.EMPTY;
-    private Tenure tenure = new Tenure(CatalogState.EMPTY, 0);
+    private DriverPeriod period = new DriverPeriod(CatalogState.EMPTY, 0);
     private long ownRevision = -1;
     private long plannedMillis = Long.MIN_VALUE / 2;
     private long orphanSearchMillis = Long.MIN_VALUE / 2;
@@ -75,7 +75,7 @@ public final class PlacementDriver {
         this.events = events;
         this.initial = initial;
         this.settings = settings;
-        this.stepping = new Stepping(executor);
+        this.stepRunner = new StepRunner(executor);
         this.warnings = new MemoryWarnings(events);
     }
 
@@ -85,7 +85,7 @@ public final class PlacementDriver {
      */
     public void forget() {
         state = CatalogState.EMPTY;
-        stepping.forget();
+        stepRunner.forget();
     }
 
     /**
@@ -112,7 +112,7 @@ public final class PlacementDriver {
         }
     }
 
-    /** Returns whether {@link #round} has work to do at this moment. */
+    /** Returns whether {@link #runIteration} has work to do at this moment. */
     public boolean isDue(long now) {
         return state.revision() == 0
                 || !state.running().isEmpty()
@@ -126,7 +126,7 @@ public final class PlacementDriver {
      * @param now the current time, in milliseconds since 1970
      * @throws CatalogException if the catalog could not be read or changed; the next iteration reloads the catalog
      */
-    public void round(long now) throws CatalogException {
+    public void runIteration(long now) throws CatalogException {
         load(now);
         housekeep(now);
         advance(now, settings.passes());
@@ -148,9 +148,9 @@ public final class PlacementDriver {
      */
     public long request(Request request, long now) throws RefusedException, CatalogException {
         load(now);
-        Scene scene = scene(now);
+        DriverContext context = scene(now);
         CatalogEdit edit = state.edit();
-        RequestHandler requests = new RequestHandler(scene, edit);
+        RequestHandler requests = new RequestHandler(context, edit);
         Changes changes = new Changes();
         long id = 0;
         if (request instanceof Request.Join join) {
@@ -167,12 +167,12 @@ public final class PlacementDriver {
             requests.set(hold);
         } else if (request instanceof Request.Abandon abandon) {
             id = abandon.operation();
-            stepping.abandon(id, scene, edit, changes);
+            stepRunner.abandon(id, context, edit, changes);
         } else {
             id = requests.known(request);
             if (id == 0) {
                 Operation operation = requests.operation(request);
-                new OperationChecks(scene).admitRequested(operation, observations);
+                new OperationChecks(context).admitRequested(operation, observations);
                 id = begin(operation, "requested by an operator", CatalogOperation.OPERATOR, edit, changes, now);
             }
         }
@@ -188,15 +188,15 @@ public final class PlacementDriver {
      */
     public DryRun plan(long now) throws CatalogException {
         load(now);
-        Scene scene = scene(now);
-        Views views = new Views(scene, observations.sizes());
-        OperationChecks checks = new OperationChecks(scene);
+        DriverContext context = scene(now);
+        Views views = new Views(context, observations.sizes());
+        OperationChecks checks = new OperationChecks(context);
         Plan self = admitted(planForSelf(views, now), checks);
         return new DryRun(
                 admitted(Planner.plan(views.shards(), observations.loads(), now), checks),
                 self,
                 List.copyOf(state.running().values()),
-                stepping.progress());
+                stepRunner.progress());
     }
 
     private static Plan planForSelf(Views views, long now) {
@@ -237,7 +237,7 @@ public final class PlacementDriver {
      * depend on whether a previous driver's clock was correct.
      */
     public boolean hasJustEnded(PastOperation operation, long now) {
-        return tenure.hasJustEnded(operation, now);
+        return period.hasJustEnded(operation, now);
     }
 
     /** The events to report once the catalog change is durable. */
@@ -247,8 +247,8 @@ public final class PlacementDriver {
         final List<String> decided = new ArrayList<>();
     }
 
-    private Scene scene(long now) {
-        return new Scene(state, observations.members(), observations.nodes(), actions, settings, tenure, now);
+    private DriverContext scene(long now) {
+        return new DriverContext(state, observations.members(), observations.nodes(), actions, settings, period, now);
     }
 
     private void load(long now) throws CatalogException {
@@ -256,7 +256,7 @@ public final class PlacementDriver {
             CatalogState known = state;
             state = store.load(known);
             if (state != known) {
-                stepping.forget();
+                stepRunner.forget();
             }
         } catch (CatalogException e) {
             forget();
@@ -264,7 +264,7 @@ public final class PlacementDriver {
         }
         if (state.revision() != ownRevision) {
             // Another driver wrote this revision, so its timestamps come from a different clock.
-            tenure = new Tenure(state, now);
+            period = new DriverPeriod(state, now);
             ownRevision = state.revision();
         }
         if (state.revision() == 0) {
@@ -307,7 +307,7 @@ public final class PlacementDriver {
                 load(now);
             }
             Changes changes = new Changes();
-            CatalogEdit edit = stepping.pass(scene(now), changes);
+            CatalogEdit edit = stepRunner.pass(scene(now), changes);
             if (edit.isEmpty()) {
                 return;
             }
@@ -316,15 +316,15 @@ public final class PlacementDriver {
     }
 
     private boolean begin(long now) throws CatalogException {
-        Scene scene = scene(now);
-        Views views = new Views(scene, observations.sizes());
+        DriverContext context = scene(now);
+        Views views = new Views(context, observations.sizes());
         List<Plan.Step> steps = new ArrayList<>(planForSelf(views, now).operations());
         Plan plan = Planner.plan(views.shards(), observations.loads(), now);
         warnings.review(plan, now);
         steps.addAll(plan.operations());
         CatalogEdit edit = state.edit();
         Changes changes = new Changes();
-        OperationChecks checks = new OperationChecks(scene);
+        OperationChecks checks = new OperationChecks(context);
         for (Plan.Step step : steps) {
             try {
                 checks.admit(step.operation());
@@ -332,7 +332,7 @@ public final class PlacementDriver {
             } catch (RefusedException e) {
                 // The planner does not see the complete state, so it can propose an operation that is refused. A later
                 // planning pass proposes the operation again if it is still needed.
-                stepping.refused(step.operation(), e);
+                stepRunner.refused(step.operation(), e);
             }
         }
         commit(edit, changes, now);
@@ -344,20 +344,20 @@ public final class PlacementDriver {
         CatalogOperation begun = new CatalogOperation(edit.takeOperation(), operation, reason, by, now, at);
         edit.put(begun);
         changes.begun.add(begun);
-        stepping.isNew(begun, now);
+        stepRunner.isNew(begun, now);
         return begun.id();
     }
 
     /** Updates the catalog from the observed state of the nodes, and cleans up groups that are not in the catalog. */
     private void housekeep(long now) throws CatalogException {
-        Scene scene = scene(now);
+        DriverContext context = scene(now);
         CatalogEdit edit = state.edit();
         Changes changes = new Changes();
         Map<String, NodeState> gone = new TreeMap<>();
-        Views views = new Views(scene, Map.of());
+        Views views = new Views(context, Map.of());
         for (NodeState node : views.nodes()) {
             CatalogNode known = state.nodes().get(node.name());
-            ObservedNode seen = scene.nodes().get(node.name());
+            ObservedNode seen = context.nodes().get(node.name());
             if (known != null && seen != null && seen.up()) {
                 updateNode(known, seen, edit, changes, now);
             } else if (views.isLost(node)) {
@@ -366,14 +366,14 @@ public final class PlacementDriver {
         }
         int staying = state.nodes().size() - gone.size();
         if (staying > 0 && state.settings().automation() != Automation.OFF) {
-            gone.keySet().forEach(node -> removeLostNode(node, scene, edit, changes));
+            gone.keySet().forEach(node -> removeLostNode(node, context, edit, changes));
         }
-        if (now - orphanSearchMillis >= settings.strayMillis()) {
+        if (now - orphanSearchMillis >= settings.orphanSearchMillis()) {
             orphanSearchMillis = now;
-            OrphanGroups.bury(scene, edit);
+            OrphanGroups.deleteMergedReplicas(context, edit);
             for (Map.Entry<Integer, ReplicaSet> orphan :
-                    OrphanGroups.find(scene).entrySet()) {
-                String decided = OrphanGroups.settle(orphan.getKey(), orphan.getValue(), scene);
+                    OrphanGroups.find(context).entrySet()) {
+                String decided = OrphanGroups.settle(orphan.getKey(), orphan.getValue(), context);
                 if (decided != null) {
                     changes.decided.add(decided);
                     break;
@@ -405,10 +405,10 @@ public final class PlacementDriver {
     }
 
     /** Removes a lost node from the cluster once the node has no replicas and no operation involves it. */
-    private void removeLostNode(String node, Scene scene, CatalogEdit edit, Changes changes) {
+    private void removeLostNode(String node, DriverContext context, CatalogEdit edit, Changes changes) {
         boolean concerned = state.running().values().stream()
                 .anyMatch(operation -> operation.operation().concerns(node));
-        if (!concerned && scene.whyNotEmpty(node) == null) {
+        if (!concerned && context.whyNotEmpty(node) == null) {
             edit.removeNode(node);
             changes.decided.add(
                     "node " + node + " was removed from the cluster because it is lost and has no replicas left");

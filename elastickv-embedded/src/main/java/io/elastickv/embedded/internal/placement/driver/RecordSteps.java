@@ -22,10 +22,10 @@ final class RecordSteps implements Steps {
     }
 
     @Override
-    public Advance step(CatalogOperation operation, Scene scene, Attempt attempt) {
+    public StepResult step(CatalogOperation operation, DriverContext context, Attempt attempt) {
         if (operation.operation() instanceof Operation.RelieveKey relieve) {
             RelievedKey key = new RelievedKey(relieve.slot(), relieve.key());
-            return Advance.done("", edit -> {
+            return StepResult.done("", edit -> {
                 CatalogShard shard = edit.group(relieve.shard());
                 if (shard != null) {
                     edit.put(shard.relieving(key));
@@ -34,34 +34,34 @@ final class RecordSteps implements Steps {
         }
         if (operation.operation() instanceof Operation.EndRelief end) {
             RelievedKey key = new RelievedKey(end.slot(), end.key());
-            return Advance.done("", edit -> {
+            return StepResult.done("", edit -> {
                 CatalogShard shard = edit.group(end.shard());
                 if (shard != null) {
                     edit.put(shard.notRelieving(key));
                 }
             });
         }
-        return release((Operation.ReleaseNode) operation.operation(), scene, attempt);
+        return release((Operation.ReleaseNode) operation.operation(), context, attempt);
     }
 
-    private static Advance release(Operation.ReleaseNode release, Scene scene, Attempt attempt) {
-        CatalogNode node = scene.catalog().nodes().get(release.node());
+    private static StepResult release(Operation.ReleaseNode release, DriverContext context, Attempt attempt) {
+        CatalogNode node = context.catalog().nodes().get(release.node());
         if (node == null) {
-            return Advance.done("", edit -> {});
+            return StepResult.done("", edit -> {});
         }
         if (node.lifecycle() != NodeState.Lifecycle.DRAINING) {
-            return Advance.undone("the node is no longer draining", edit -> {});
+            return StepResult.undone("the node is no longer draining", edit -> {});
         }
-        String why = scene.whyNotEmpty(release.node());
+        String why = context.whyNotEmpty(release.node());
         if (why != null) {
-            attempt.heard(Answer.later(why), scene.now());
-            return Advance.STAY;
+            attempt.recordAnswer(Answer.later(why), context.now());
+            return StepResult.STAY;
         }
-        return Advance.done("", edit -> edit.removeNode(release.node()));
+        return StepResult.done("", edit -> edit.removeNode(release.node()));
     }
 
     @Override
-    public Advance giveUp(CatalogOperation operation, Scene scene, Attempt attempt, String why) {
-        return Advance.undone(why, edit -> {});
+    public StepResult abort(CatalogOperation operation, DriverContext context, Attempt attempt, String why) {
+        return StepResult.undone(why, edit -> {});
     }
 }

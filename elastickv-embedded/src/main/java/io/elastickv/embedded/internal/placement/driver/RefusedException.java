@@ -21,12 +21,12 @@ public final class RefusedException extends Exception {
     }
 
     /** Returns a temporary refusal, for example because another operation is in progress. */
-    static RefusedException forNow(String message) {
+    static RefusedException temporary(String message) {
         return new RefusedException(message, true);
     }
 
     /** Returns whether the refusal is temporary, so that the same request may soon succeed without any intervention. */
-    public boolean isPassing() {
+    public boolean isTemporary() {
         return temporary;
     }
 }

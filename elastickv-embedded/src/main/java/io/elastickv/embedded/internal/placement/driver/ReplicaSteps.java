@@ -23,32 +23,32 @@ final class ReplicaSteps implements Steps {
     }
 
     @Override
-    public Advance step(CatalogOperation operation, Scene scene, Attempt attempt) {
+    public StepResult step(CatalogOperation operation, DriverContext context, Attempt attempt) {
         OfReplicas task = (OfReplicas) operation.operation();
         String adds = task.adds();
         String removes = task.removes();
         return switch (operation.at().phase()) {
-            case ADD -> adds == null ? Advance.STAY : add(operation, task, adds, scene, attempt);
-            case TAKE_BACK -> adds == null ? Advance.STAY : rollBack(operation, task, adds, scene, attempt);
-            default -> removes == null ? Advance.STAY : remove(task, removes, scene, attempt);
+            case ADD -> adds == null ? StepResult.STAY : add(operation, task, adds, context, attempt);
+            case TAKE_BACK -> adds == null ? StepResult.STAY : rollBack(operation, task, adds, context, attempt);
+            default -> removes == null ? StepResult.STAY : remove(task, removes, context, attempt);
         };
     }
 
     @Override
-    public Advance giveUp(CatalogOperation operation, Scene scene, Attempt attempt, String why) {
+    public StepResult abort(CatalogOperation operation, DriverContext context, Attempt attempt, String why) {
         OfReplicas task = (OfReplicas) operation.operation();
         return switch (operation.at().phase()) {
-            case ADD -> startRollback(operation, task, scene, why);
+            case ADD -> startRollback(operation, task, context, why);
             case TAKE_BACK ->
-                Advance.failed(
+                StepResult.failed(
                         operation.at().note() + "; the new replica could not be removed again: " + why,
-                        edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
+                        edit -> Steps.stampFailure(edit, task.shard(), context.now()));
             default ->
-                Advance.failed(
+                StepResult.failed(
                         task.adds() == null
                                 ? why
                                 : "the new replica is a voter, but the old replica could not be removed: " + why,
-                        edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
+                        edit -> Steps.stampFailure(edit, task.shard(), context.now()));
         };
     }
 
@@ -58,97 +58,100 @@ final class ReplicaSteps implements Steps {
         return operation.at().number() > 0;
     }
 
-    private static Advance add(CatalogOperation operation, OfReplicas task, String node, Scene scene, Attempt attempt) {
-        CatalogNode target = scene.catalog().nodes().get(node);
+    private static StepResult add(
+            CatalogOperation operation, OfReplicas task, String node, DriverContext context, Attempt attempt) {
+        CatalogNode target = context.catalog().nodes().get(node);
         if (target == null) {
-            return startRollback(operation, task, scene, "node " + node + " is no longer a member of the cluster");
+            return startRollback(operation, task, context, "node " + node + " is no longer a member of the cluster");
         }
-        Answer answer = attempt.heard(scene.actions().addReplica(task.shard(), node), scene.now());
+        Answer answer = attempt.recordAnswer(context.actions().addReplica(task.shard(), node), context.now());
         return switch (answer.state()) {
-            case DONE -> added(operation, task, scene);
-            case REFUSED -> startRollback(operation, task, scene, answer.text());
-            default -> Advance.STAY;
+            case DONE -> added(operation, task, context);
+            case REFUSED -> startRollback(operation, task, context, answer.text());
+            default -> StepResult.STAY;
         };
     }
 
-    private static Advance added(CatalogOperation operation, OfReplicas task, Scene scene) {
+    private static StepResult added(CatalogOperation operation, OfReplicas task, DriverContext context) {
         if (task.removes() != null) {
-            return Advance.to(operation.at().then(Phase.REMOVE, scene.now()));
+            return StepResult.to(operation.at().then(Phase.REMOVE, context.now()));
         }
-        return Advance.done("", edit -> stampMove(edit, task.shard(), scene.now()));
+        return StepResult.done("", edit -> stampMove(edit, task.shard(), context.now()));
     }
 
-    private static Advance startRollback(CatalogOperation operation, OfReplicas task, Scene scene, String why) {
-        return Advance.to(operation.at().then(Phase.TAKE_BACK, scene.now()).noting(why), edit -> {
+    private static StepResult startRollback(
+            CatalogOperation operation, OfReplicas task, DriverContext context, String why) {
+        return StepResult.to(operation.at().then(Phase.TAKE_BACK, context.now()).noting(why), edit -> {
             CatalogNode target = task.adds() == null ? null : edit.node(task.adds());
             if (target != null) {
-                edit.put(target.refused(scene.now()));
+                edit.put(target.refused(context.now()));
             }
         });
     }
 
-    private static Advance rollBack(
-            CatalogOperation operation, OfReplicas task, String node, Scene scene, Attempt attempt) {
-        ReplicaState replica = scene.replica(task.shard(), node);
+    private static StepResult rollBack(
+            CatalogOperation operation, OfReplicas task, String node, DriverContext context, Attempt attempt) {
+        ReplicaState replica = context.replica(task.shard(), node);
         if (replica != null && replica.voter()) {
             // The replica became a voter despite the rollback, so completing the operation is less work than undoing
             // it.
-            return added(operation, task, scene);
+            return added(operation, task, context);
         }
-        Answer answer = attempt.heard(scene.actions().removeReplica(task.shard(), node), scene.now());
+        Answer answer = attempt.recordAnswer(context.actions().removeReplica(task.shard(), node), context.now());
         String why = operation.at().note();
         return switch (answer.state()) {
             case DONE -> {
                 // A request to add the replica may still be in flight. The rollback is complete only when the replica
                 // has stayed absent for the settle time.
-                yield attempt.hasSettled(scene)
-                                && scene.now() - scene.tenure().seenSince(operation)
-                                        >= scene.settings().settleMillis()
-                        ? Advance.undone(why, edit -> Steps.stampFailure(edit, task.shard(), scene.now()))
-                        : Advance.STAY;
+                yield attempt.hasSettled(context)
+                                && context.now() - context.period().seenSince(operation)
+                                        >= context.settings().settleMillis()
+                        ? StepResult.undone(why, edit -> Steps.stampFailure(edit, task.shard(), context.now()))
+                        : StepResult.STAY;
             }
             case REFUSED ->
-                Advance.failed(
+                StepResult.failed(
                         why + "; the removal of the new replica was refused: " + answer.text(),
-                        edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
-            default -> Advance.STAY;
+                        edit -> Steps.stampFailure(edit, task.shard(), context.now()));
+            default -> StepResult.STAY;
         };
     }
 
-    private static Advance remove(OfReplicas task, String node, Scene scene, Attempt attempt) {
-        String leader = scene.leaderOf(task.shard());
+    private static StepResult remove(OfReplicas task, String node, DriverContext context, Attempt attempt) {
+        String leader = context.leaderOf(task.shard());
         // Prefer the new replica as the next leader, unless its node is down or this step has stalled.
         boolean able = task.adds() != null
-                && scene.isUp(task.adds())
-                && !attempt.hasStalled(scene.settings().stallMillis(), scene.now());
+                && context.isUp(task.adds())
+                && !attempt.hasStalled(context.settings().stallMillis(), context.now());
         String added = able ? task.adds() : null;
         String transferTarget = null;
         if (node.equals(leader)) {
-            transferTarget = added != null ? added : scene.heir(task.shard(), node);
+            transferTarget = added != null ? added : context.successorOf(task.shard(), node);
             if (transferTarget == null) {
-                attempt.heard(
+                attempt.recordAnswer(
                         Answer.later("the replica is the leader, and no other replica is ready to take over"),
-                        scene.now());
-                return Advance.STAY;
+                        context.now());
+                return StepResult.STAY;
             }
-            if (!attempt.heard(scene.actions().transfer(task.shard(), transferTarget), scene.now())
+            if (!attempt.recordAnswer(context.actions().transfer(task.shard(), transferTarget), context.now())
                     .isDone()) {
-                return Advance.STAY;
+                return StepResult.STAY;
             }
         }
         String successor = transferTarget != null ? transferTarget : added != null ? added : leader;
-        Answer answer = attempt.heard(scene.actions().removeReplica(task.shard(), node), scene.now());
+        Answer answer = attempt.recordAnswer(context.actions().removeReplica(task.shard(), node), context.now());
         return switch (answer.state()) {
             case DONE ->
-                Advance.done("", edit -> {
+                StepResult.done("", edit -> {
                     CatalogShard shard = edit.group(task.shard());
                     if (shard != null && node.equals(shard.preferredLeader())) {
                         edit.put(shard.preferring(successor));
                     }
-                    stampMove(edit, task.shard(), scene.now());
+                    stampMove(edit, task.shard(), context.now());
                 });
-            case REFUSED -> Advance.failed(answer.text(), edit -> Steps.stampFailure(edit, task.shard(), scene.now()));
-            default -> Advance.STAY;
+            case REFUSED ->
+                StepResult.failed(answer.text(), edit -> Steps.stampFailure(edit, task.shard(), context.now()));
+            default -> StepResult.STAY;
         };
     }
 

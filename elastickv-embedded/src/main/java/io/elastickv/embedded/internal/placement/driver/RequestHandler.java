@@ -23,14 +23,14 @@ final class RequestHandler {
 
     private static final int MAX_REPLICAS = 7;
 
-    private final Scene scene;
+    private final DriverContext context;
     private final CatalogState catalog;
     private final CatalogEdit edit;
     private final List<String> decisions = new ArrayList<>();
 
-    RequestHandler(Scene scene, CatalogEdit edit) {
-        this.scene = scene;
-        this.catalog = scene.catalog();
+    RequestHandler(DriverContext context, CatalogEdit edit) {
+        this.context = context;
+        this.catalog = context.catalog();
         this.edit = edit;
     }
 
@@ -89,10 +89,10 @@ final class RequestHandler {
         } else if (request instanceof Request.Merge merge) {
             return !catalog.shards().containsKey(merge.right());
         } else if (request instanceof Request.Move move) {
-            ReplicaState moved = scene.replica(move.shard(), move.to());
-            return moved != null && moved.voter() && scene.replica(move.shard(), move.from()) == null;
+            ReplicaState moved = context.replica(move.shard(), move.to());
+            return moved != null && moved.voter() && context.replica(move.shard(), move.from()) == null;
         } else if (request instanceof Request.Transfer transfer) {
-            return transfer.to().equals(scene.leaderOf(transfer.shard()));
+            return transfer.to().equals(context.leaderOf(transfer.shard()));
         }
         return false;
     }
@@ -130,9 +130,9 @@ final class RequestHandler {
         } else if (request instanceof Request.Move move) {
             return new Operation.MoveReplica(move.shard(), shard(move.shard()).epoch(), move.from(), move.to());
         } else if (request instanceof Request.Transfer transfer) {
-            String leader = scene.leaderOf(transfer.shard());
+            String leader = context.leaderOf(transfer.shard());
             if (leader == null) {
-                throw RefusedException.forNow(
+                throw RefusedException.temporary(
                         "shard " + transfer.shard() + " has no leader at the moment; try again shortly");
             }
             return new Operation.TransferLeader(
@@ -160,10 +160,10 @@ final class RequestHandler {
                             + " they run");
         }
         for (CatalogNode member : catalog.nodes().values()) {
-            ObservedNode seen = scene.nodes().get(member.name());
+            ObservedNode seen = context.nodes().get(member.name());
             ObservedNode.Address moved = seen == null ? null : seen.moved();
             if (moved != null && (!moved.host().equals(member.host()) || moved.port() != member.port())) {
-                throw RefusedException.forNow("node " + member.name()
+                throw RefusedException.temporary("node " + member.name()
                         + " has moved, and its new address is still being recorded; try again shortly");
             }
         }
@@ -191,7 +191,7 @@ final class RequestHandler {
         if (known == null) {
             // The join time must be later than the end of every finished operation, even if clocks disagree. Otherwise,
             // an earlier release of a node with this name would appear to apply to the new membership.
-            long joined = Math.max(scene.now(), catalog.lastEndMillis() + 1);
+            long joined = Math.max(context.now(), catalog.lastEndMillis() + 1);
             edit.put(new CatalogNode(
                     join.name(),
                     join.host(),
@@ -200,7 +200,7 @@ final class RequestHandler {
                     join.zone(),
                     joined,
                     Lifecycle.JOINING,
-                    scene.now(),
+                    context.now(),
                     ShardStamps.NEVER));
             decisions.add("node " + join.name() + " is joining");
         } else {
@@ -237,21 +237,21 @@ final class RequestHandler {
                     + " replicas. Add a node, or lower the replication factor first");
         }
         List<String> silent =
-                staying.stream().filter(other -> !scene.isUp(other)).toList();
+                staying.stream().filter(other -> !context.isUp(other)).toList();
         if (others - silent.size() < factor) {
-            throw RefusedException.forNow("node " + node.name() + " cannot leave as long as "
+            throw RefusedException.temporary("node " + node.name() + " cannot leave as long as "
                     + String.join(", ", silent)
                     + " do not answer: each shard needs " + factor + " replicas, and only " + (others - silent.size())
                     + " reachable nodes would be left. Restart the unreachable nodes, or add a node");
         }
-        edit.put(node.with(Lifecycle.DRAINING, scene.now()));
+        edit.put(node.with(Lifecycle.DRAINING, context.now()));
         decisions.add("node " + node.name() + " is draining");
     }
 
     void stay(Request.Stay stay) throws RefusedException {
         CatalogNode node = node(stay.node());
         if (node.lifecycle() == Lifecycle.DRAINING) {
-            edit.put(node.with(Lifecycle.ACTIVE, scene.now()));
+            edit.put(node.with(Lifecycle.ACTIVE, context.now()));
             decisions.add("node " + node.name() + " stays in the cluster because its drain was cancelled");
         }
     }
@@ -290,7 +290,7 @@ final class RequestHandler {
             return;
         }
         if (settings.version() == ClusterVersion.FIRST) {
-            throw RefusedException.forNow("the cluster is still on the first release, which cannot hold upgrades;"
+            throw RefusedException.temporary("the cluster is still on the first release, which cannot hold upgrades;"
                     + " start the updated nodes with maxClusterVersion(1) instead");
         }
         edit.put(settings.withUpgradeHeld(hold.held()));

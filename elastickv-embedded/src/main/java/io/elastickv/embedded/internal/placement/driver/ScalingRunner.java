@@ -77,7 +77,7 @@ public final class ScalingRunner {
      * @param opsPerSecond the load by node name, for the nodes that have reported it recently
      * @throws CatalogException if a node could not be marked as draining; a later call tries again
      */
-    public void look(
+    public void evaluate(
             CatalogState catalog,
             Predicate<PastOperation> lately,
             Map<String, ObservedNode> seen,

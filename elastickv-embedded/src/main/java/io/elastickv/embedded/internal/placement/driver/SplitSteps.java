@@ -61,25 +61,25 @@ final class SplitSteps implements Steps {
     }
 
     @Override
-    public Advance step(CatalogOperation operation, Scene scene, Attempt attempt) {
+    public StepResult step(CatalogOperation operation, DriverContext context, Attempt attempt) {
         Operation.SplitShard split = (Operation.SplitShard) operation.operation();
         return operation.at().phase() == Phase.HAND_OVER
-                ? handOver(split, scene, attempt)
-                : split(operation, split, scene, attempt);
+                ? handOver(split, context, attempt)
+                : split(operation, split, context, attempt);
     }
 
     @Override
-    public Advance giveUp(CatalogOperation operation, Scene scene, Attempt attempt, String why) {
+    public StepResult abort(CatalogOperation operation, DriverContext context, Attempt attempt, String why) {
         Operation.SplitShard split = (Operation.SplitShard) operation.operation();
         if (operation.at().phase() == Phase.HAND_OVER) {
-            return Advance.done("the shard is split, but the leadership was not transferred: " + why, edit -> {});
+            return StepResult.done("the shard is split, but the leadership was not transferred: " + why, edit -> {});
         }
-        CatalogShard parent = scene.catalog().group(split.shard());
+        CatalogShard parent = context.catalog().group(split.shard());
         if (parent == null) {
-            return Advance.failed("there is no shard " + split.shard(), edit -> {});
+            return StepResult.failed("there is no shard " + split.shard(), edit -> {});
         }
-        CatalogShard whole = Steps.fence(parent, operation.at().epoch(), scene);
-        return whole == null ? Advance.STAY : aborted(operation, whole, scene, why);
+        CatalogShard whole = Steps.fence(parent, operation.at().epoch(), context);
+        return whole == null ? StepResult.STAY : aborted(operation, whole, context, why);
     }
 
     @Override
@@ -87,11 +87,11 @@ final class SplitSteps implements Steps {
         return operation.at().phase() == Phase.SPLIT && operation.at().number() > 0;
     }
 
-    private Advance aborted(CatalogOperation operation, CatalogShard whole, Scene scene, String why) {
-        CatalogShard stamped = whole.with(whole.stamps().failed(scene.now()));
+    private StepResult aborted(CatalogOperation operation, CatalogShard whole, DriverContext context, String why) {
+        CatalogShard stamped = whole.with(whole.stamps().failed(context.now()));
         return isHalfDone(operation)
-                ? Advance.failed("only one of two splits was completed: " + why, edit -> edit.put(stamped))
-                : Advance.undone(why, edit -> edit.put(stamped));
+                ? StepResult.failed("only one of two splits was completed: " + why, edit -> edit.put(stamped))
+                : StepResult.undone(why, edit -> edit.put(stamped));
     }
 
     private static SlotRange piece(CatalogOperation.At at) {
@@ -102,14 +102,15 @@ final class SplitSteps implements Steps {
         return piece;
     }
 
-    private Advance split(CatalogOperation operation, Operation.SplitShard split, Scene scene, Attempt attempt) {
+    private StepResult split(
+            CatalogOperation operation, Operation.SplitShard split, DriverContext context, Attempt attempt) {
         CatalogOperation.At at = operation.at();
-        CatalogShard parent = scene.catalog().group(split.shard());
+        CatalogShard parent = context.catalog().group(split.shard());
         if (parent == null) {
-            return Advance.failed("there is no shard " + split.shard(), edit -> {});
+            return StepResult.failed("there is no shard " + split.shard(), edit -> {});
         }
-        Answer answer = attempt.heard(
-                scene.actions()
+        Answer answer = attempt.recordAnswer(
+                context.actions()
                         .split(
                                 parent.id(),
                                 parent.epoch(),
@@ -117,52 +118,57 @@ final class SplitSteps implements Steps {
                                 piece(at).first(),
                                 at.child(),
                                 at.epoch()),
-                scene.now());
+                context.now());
         if (answer.state() == Answer.State.LATER) {
-            return Advance.STAY;
+            return StepResult.STAY;
         }
         // Check the shard's actual ownership, because the answer may refer to an earlier attempt that was aborted.
-        Ownership owned = scene.actions().ownership(parent.id());
+        Ownership owned = context.actions().ownership(parent.id());
         if (owned == null) {
-            return Advance.STAY;
+            return StepResult.STAY;
         }
         if (owned.epoch() == parent.epoch()) {
             return answer.state() == Answer.State.REFUSED
-                    ? giveUp(operation, scene, attempt, answer.text())
-                    : Advance.STAY;
+                    ? abort(operation, context, attempt, answer.text())
+                    : StepResult.STAY;
         }
         SlotRange kept = new SlotRange(parent.slots().first(), piece(at).first() - 1);
         if (owned.epoch() == at.epoch() && owned.owns(kept)) {
-            return recordSplit(operation, split, parent, kept, scene);
+            return recordSplit(operation, split, parent, kept, context);
         }
         CatalogShard whole = Steps.fenced(parent, owned);
         return whole != null
-                ? aborted(operation, whole, scene, Steps.whyFenced(operation))
-                : Advance.failed(
+                ? aborted(operation, whole, context, Steps.whyFenced(operation))
+                : StepResult.failed(
                         "the shard is in epoch " + owned.epoch() + " and owns " + owned.slots()
                                 + ", but no known operation produced this state",
-                        edit -> Steps.stampFailure(edit, parent.id(), scene.now()));
+                        edit -> Steps.stampFailure(edit, parent.id(), context.now()));
     }
 
-    private static Advance recordSplit(
-            CatalogOperation operation, Operation.SplitShard split, CatalogShard parent, SlotRange kept, Scene scene) {
+    private static StepResult recordSplit(
+            CatalogOperation operation,
+            Operation.SplitShard split,
+            CatalogShard parent,
+            SlotRange kept,
+            DriverContext context) {
         CatalogOperation.At at = operation.at();
-        long now = scene.now();
+        long now = context.now();
         CatalogShard left = parent.owning(kept, at.epoch()).with(parent.stamps().split(now));
         CatalogShard child = child(parent, at, now);
         int next = cut(kept, run(split));
         boolean again = kept.last() >= run(split).first() && next >= 0;
         if (again) {
-            return new Advance(
+            return new StepResult(
                     edit -> splitting(at.then(Phase.SPLIT, now), left, run(split), edit),
                     null,
                     "",
                     edit -> edit.put(left).put(child));
         }
         if (split.childLeader() == null) {
-            return Advance.done("", edit -> edit.put(left).put(child));
+            return StepResult.done("", edit -> edit.put(left).put(child));
         }
-        return Advance.to(at.then(Phase.HAND_OVER, now), edit -> edit.put(left).put(child));
+        return StepResult.to(
+                at.then(Phase.HAND_OVER, now), edit -> edit.put(left).put(child));
     }
 
     /**
@@ -177,22 +183,22 @@ final class SplitSteps implements Steps {
         return new CatalogShard(at.child(), at.epoch(), slots, parent.preferredLeader(), stamps, relieved);
     }
 
-    private static Advance handOver(Operation.SplitShard split, Scene scene, Attempt attempt) {
+    private static StepResult handOver(Operation.SplitShard split, DriverContext context, Attempt attempt) {
         String leader = split.childLeader();
-        CatalogShard subject = scene.catalog().shards().values().stream()
+        CatalogShard subject = context.catalog().shards().values().stream()
                 .filter(shard -> shard.slots().equals(run(split)))
                 .findFirst()
                 .orElse(null);
         if (leader == null || subject == null) {
-            return Advance.done(
+            return StepResult.done(
                     "the shard is split, but the leadership was not transferred because"
                             + " no shard owns exactly the requested slots",
                     edit -> {});
         }
-        Answer answer = attempt.heard(scene.actions().transfer(subject.id(), leader), scene.now());
+        Answer answer = attempt.recordAnswer(context.actions().transfer(subject.id(), leader), context.now());
         return switch (answer.state()) {
             case DONE ->
-                Advance.done("", edit -> {
+                StepResult.done("", edit -> {
                     CatalogShard shard = edit.group(subject.id());
                     if (shard != null) {
                         edit.put(shard.preferring(leader));
@@ -201,13 +207,13 @@ final class SplitSteps implements Steps {
             case REFUSED -> {
                 // The target node may not have applied the split yet, in which case its replica of the child does not
                 // exist. Retry until that explanation becomes unlikely.
-                yield attempt.hasStalled(scene.settings().settleMillis(), scene.now())
-                        ? Advance.done(
+                yield attempt.hasStalled(context.settings().settleMillis(), context.now())
+                        ? StepResult.done(
                                 "the shard is split, but the leadership was not transferred: " + answer.text(),
                                 edit -> {})
-                        : Advance.STAY;
+                        : StepResult.STAY;
             }
-            default -> Advance.STAY;
+            default -> StepResult.STAY;
         };
     }
 }

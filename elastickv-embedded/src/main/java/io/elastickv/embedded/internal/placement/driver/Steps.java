@@ -20,10 +20,12 @@ public interface Steps {
     CatalogOperation.At begin(Operation operation, CatalogEdit edit, long now);
 
     /** Executes the operation's current step, unless the step has already taken effect, and returns the result. */
-    Advance step(CatalogOperation operation, Scene scene, Attempt attempt);
+    StepResult step(CatalogOperation operation, DriverContext context, Attempt attempt);
 
-    /** Aborts the operation, or returns {@link Advance#STAY} if the operation cannot be aborted at its current step. */
-    Advance giveUp(CatalogOperation operation, Scene scene, Attempt attempt, String why);
+    /**
+     * Aborts the operation, or returns {@link StepResult#STAY} if the operation cannot be aborted at its current step.
+     */
+    StepResult abort(CatalogOperation operation, DriverContext context, Attempt attempt, String why);
 
     /**
      * Returns whether the operation is partially complete, so that aborting it at its current step would leave it
@@ -42,9 +44,9 @@ public interface Steps {
      * @return the shard's record after the fence, or null if the change has taken effect or the outcome is not known
      *     yet
      */
-    static @Nullable CatalogShard fence(CatalogShard shard, long epoch, Scene scene) {
-        Answer fenced = scene.actions().fence(shard.id(), shard.epoch(), epoch);
-        Ownership owned = fenced.isDone() ? scene.actions().ownership(shard.id()) : null;
+    static @Nullable CatalogShard fence(CatalogShard shard, long epoch, DriverContext context) {
+        Answer fenced = context.actions().fence(shard.id(), shard.epoch(), epoch);
+        Ownership owned = fenced.isDone() ? context.actions().ownership(shard.id()) : null;
         return owned == null ? null : fenced(shard, owned);
     }
 

@@ -16,33 +16,34 @@ final class TransferSteps implements Steps {
     }
 
     @Override
-    public Advance step(CatalogOperation operation, Scene scene, Attempt attempt) {
+    public StepResult step(CatalogOperation operation, DriverContext context, Attempt attempt) {
         Operation.TransferLeader transfer = (Operation.TransferLeader) operation.operation();
-        String leader = scene.leaderOf(transfer.shard());
+        String leader = context.leaderOf(transfer.shard());
         if (leader != null && !leader.equals(transfer.from()) && !leader.equals(transfer.to())) {
-            return undone(transfer, scene, leader + " has become the leader in the meantime");
+            return undone(transfer, context, leader + " has become the leader in the meantime");
         }
-        Answer answer = attempt.heard(scene.actions().transfer(transfer.shard(), transfer.to()), scene.now());
+        Answer answer =
+                attempt.recordAnswer(context.actions().transfer(transfer.shard(), transfer.to()), context.now());
         return switch (answer.state()) {
             case DONE ->
-                Advance.done("", edit -> {
+                StepResult.done("", edit -> {
                     CatalogShard shard = edit.group(transfer.shard());
                     if (shard != null) {
                         edit.put(shard.preferring(transfer.to())
-                                .with(shard.stamps().transferred(scene.now())));
+                                .with(shard.stamps().transferred(context.now())));
                     }
                 });
-            case REFUSED -> undone(transfer, scene, answer.text());
-            default -> Advance.STAY;
+            case REFUSED -> undone(transfer, context, answer.text());
+            default -> StepResult.STAY;
         };
     }
 
     @Override
-    public Advance giveUp(CatalogOperation operation, Scene scene, Attempt attempt, String why) {
-        return undone((Operation.TransferLeader) operation.operation(), scene, why);
+    public StepResult abort(CatalogOperation operation, DriverContext context, Attempt attempt, String why) {
+        return undone((Operation.TransferLeader) operation.operation(), context, why);
     }
 
-    private static Advance undone(Operation.TransferLeader transfer, Scene scene, String why) {
-        return Advance.undone(why, edit -> Steps.stampFailure(edit, transfer.shard(), scene.now()));
+    private static StepResult undone(Operation.TransferLeader transfer, DriverContext context, String why) {
+        return StepResult.undone(why, edit -> Steps.stampFailure(edit, transfer.shard(), context.now()));
     }
 }

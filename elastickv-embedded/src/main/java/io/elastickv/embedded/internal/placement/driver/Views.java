@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class Views {
 
-    private final Scene scene;
+    private final DriverContext context;
     private final Map<Integer, Long> sizes;
     private final List<NodeState> nodes = new ArrayList<>();
 
-    Views(Scene scene, Map<Integer, Long> sizes) {
-        this.scene = scene;
+    Views(DriverContext context, Map<Integer, Long> sizes) {
+        this.context = context;
         this.sizes = sizes;
-        for (CatalogNode node : scene.catalog().nodes().values()) {
-            nodes.add(state(node, scene.nodes().get(node.name())));
+        for (CatalogNode node : context.catalog().nodes().values()) {
+            nodes.add(state(node, context.nodes().get(node.name())));
         }
     }
 
@@ -43,17 +43,17 @@ final class Views {
                 up ? NodeState.Liveness.UP : NodeState.Liveness.DOWN,
                 seen == null
                         ? Math.max(
-                                scene.tenure().read(node.sinceMillis()),
-                                scene.tenure().sinceMillis())
+                                context.period().read(node.sinceMillis()),
+                                context.period().sinceMillis())
                         : seen.sinceMillis(),
                 seen == null ? Long.MAX_VALUE : seen.freeBytes(),
-                scene.tenure().read(node.refusedMillis()));
+                context.period().read(node.refusedMillis()));
     }
 
     /** Returns the view of the shards. */
     CatalogView shards() {
         List<ShardState> shards = new ArrayList<>();
-        for (CatalogShard shard : scene.catalog().shards().values()) {
+        for (CatalogShard shard : context.catalog().shards().values()) {
             shards.add(state(shard));
         }
         return new CatalogView(nodes, shards, running(false), settings());
@@ -67,7 +67,7 @@ final class Views {
         PlanSettings settings = settings();
         return new CatalogView(
                 nodes,
-                List.of(state(scene.catalog().self())),
+                List.of(state(context.catalog().self())),
                 running(true),
                 settings.withReplicationFactor(Math.max(1, Catalog.replicas((int) staying)))
                         .with(settings.automation() == Automation.ALL ? Automation.REPAIRS : settings.automation()));
@@ -76,8 +76,8 @@ final class Views {
     /** Returns whether the node has been down for at least the grace period. */
     boolean isLost(NodeState node) {
         return node.liveness() == NodeState.Liveness.DOWN
-                && scene.now() - node.livenessSinceMillis()
-                        >= scene.settings().planning().graceMillis();
+                && context.now() - node.livenessSinceMillis()
+                        >= context.settings().planning().graceMillis();
     }
 
     List<NodeState> nodes() {
@@ -85,8 +85,8 @@ final class Views {
     }
 
     private PlanSettings settings() {
-        CatalogSettings decided = scene.catalog().settings();
-        PlanSettings base = scene.settings().planning();
+        CatalogSettings decided = context.catalog().settings();
+        PlanSettings base = context.settings().planning();
         PlanSettings.Merging merging = base.merging();
         return base.with(decided.automation())
                 .withReplicationFactor(decided.replicationFactor())
@@ -95,7 +95,7 @@ final class Views {
     }
 
     private ShardState state(CatalogShard shard) {
-        ReplicaSet known = scene.members().get(shard.id());
+        ReplicaSet known = context.members().get(shard.id());
         return new ShardState(
                 shard.id(),
                 shard.epoch(),
@@ -105,12 +105,12 @@ final class Views {
                 shard.preferredLeader(),
                 sizes.getOrDefault(shard.id(), 0L),
                 shard.relieved(),
-                scene.tenure().read(shard.stamps()));
+                context.period().read(shard.stamps()));
     }
 
     private List<RunningOperation> running(boolean ofTheCatalog) {
         List<RunningOperation> running = new ArrayList<>();
-        for (CatalogOperation operation : scene.catalog().running().values()) {
+        for (CatalogOperation operation : context.catalog().running().values()) {
             boolean its = operation.operation().groups().contains(Catalog.GROUP);
             if (its == ofTheCatalog || operation.operation().groups().isEmpty()) {
                 running.add(operation.toRunning());

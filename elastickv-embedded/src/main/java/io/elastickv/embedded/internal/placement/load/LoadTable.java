@@ -68,7 +68,7 @@ public final class LoadTable {
      *
      * @param nowMillis the current time, on the same clock as in all other calls
      */
-    public synchronized void heard(LoadReport report, long nowMillis) {
+    public synchronized void put(LoadReport report, long nowMillis) {
         Received before = byNode.get(report.node());
         boolean overtaken = before != null
                 && report.wallMillis() < before.report.wallMillis()
@@ -128,13 +128,13 @@ public final class LoadTable {
         removeExpired(nowMillis);
         SortedMap<Integer, ShardLoadStats> known = cachedStats;
         if (known == null) {
-            SortedMap<Integer, List<ShardLoadStats.Told>> reports = new TreeMap<>();
+            SortedMap<Integer, List<ShardLoadStats.ReplicaReport>> reports = new TreeMap<>();
             byNode.forEach((node, heard) -> heard.report
                     .replicas()
                     .forEach(replica -> reports.computeIfAbsent(replica.shard(), unseen -> new ArrayList<>())
-                            .add(new ShardLoadStats.Told(node, replica))));
+                            .add(new ShardLoadStats.ReplicaReport(node, replica))));
             known = new TreeMap<>();
-            for (Map.Entry<Integer, List<ShardLoadStats.Told>> shard : reports.entrySet()) {
+            for (Map.Entry<Integer, List<ShardLoadStats.ReplicaReport>> shard : reports.entrySet()) {
                 known.put(shard.getKey(), ShardLoadStats.of(shard.getKey(), shard.getValue()));
             }
             cachedStats = known;
@@ -215,7 +215,7 @@ public final class LoadTable {
             int count = in.getCount(2);
             for (int i = 0; i < count; i++) {
                 long age = in.getNonNegative();
-                table.heard(
+                table.put(
                         LoadReportCodec.decode(in.getBytes(MAX_REPORT_BYTES)),
                         nowMillis - Math.min(age, SILENT_MILLIS));
             }

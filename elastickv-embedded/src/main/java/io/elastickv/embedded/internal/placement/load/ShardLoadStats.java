@@ -49,17 +49,17 @@ public record ShardLoadStats(
     }
 
     /** A replica's report and the node that sent it. */
-    record Told(String node, LoadReport.Replica replica) {}
+    record ReplicaReport(String node, LoadReport.Replica replica) {}
 
     private record KeyOfSlot(int slot, Bytes key) {}
 
     /** Combines the reports of one shard's replicas. The list must not be empty. */
-    static ShardLoadStats of(int shard, List<Told> reports) {
-        Told first = reports.stream()
-                .max(Comparator.comparing((Told each) -> each.replica().leads())
+    static ShardLoadStats of(int shard, List<ReplicaReport> reports) {
+        ReplicaReport first = reports.stream()
+                .max(Comparator.comparing((ReplicaReport each) -> each.replica().leads())
                         .thenComparing(each -> each.replica().term())
                         .thenComparing(each -> each.replica().reading().writesPerSecond())
-                        .thenComparing(Told::node))
+                        .thenComparing(ReplicaReport::node))
                 .orElseThrow();
         LoadReport.Replica leader = first.replica();
         MeterReading writes = writes(reports, leader);
@@ -68,7 +68,7 @@ public record ShardLoadStats(
         double bytes = writes.writeBytesPerSecond();
         SlotLoads slots = SlotLoads.UNKNOWN;
         Map<KeyOfSlot, Double> keys = new HashMap<>();
-        for (Told each : reports) {
+        for (ReplicaReport each : reports) {
             MeterReading reading = each.replica().reading();
             reads += reading.readsPerSecond();
             steady += reading.steadyReadsPerSecond();
@@ -103,7 +103,7 @@ public record ShardLoadStats(
      * Returns the reading with the median write rate, or the leader's reading if fewer than three replicas have
      * reported.
      */
-    private static MeterReading writes(List<Told> reports, LoadReport.Replica leader) {
+    private static MeterReading writes(List<ReplicaReport> reports, LoadReport.Replica leader) {
         if (reports.size() < 3) {
             return leader.reading();
         }

@@ -16,15 +16,15 @@ final class DrainRule {
 
     private static final Rule RULE = Rule.DRAIN;
 
-    private final Round round;
+    private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
     private final Targets targets;
 
-    DrainRule(Round round, Targets targets) {
-        this.round = round;
-        this.nodes = round.nodes;
-        this.shards = round.shards;
+    DrainRule(PlanningPass planning, Targets targets) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
         this.targets = targets;
     }
 
@@ -42,7 +42,7 @@ final class DrainRule {
         } else if (nodes.isUp(node)) {
             int leading = transferLeaderships(node);
             if (leading > 0) {
-                round.leave(
+                planning.recordNotDone(
                         RULE,
                         "node " + nodes.name(node),
                         "the node's replicas move after its leaderships are transferred; " + leading + " are left");
@@ -50,7 +50,8 @@ final class DrainRule {
                 moveReplicas(node);
             }
         } else if (!nodes.isLost(node)) {
-            round.leave(RULE, "node " + nodes.name(node), "the node is draining, but does not answer at the moment");
+            planning.recordNotDone(
+                    RULE, "node " + nodes.name(node), "the node is draining, but does not answer at the moment");
         }
     }
 
@@ -69,12 +70,12 @@ final class DrainRule {
             if (to == NodeTable.UNKNOWN) {
                 continue;
             }
-            if (!round.isFree(shard) && !shards.busy[shard]) {
+            if (!planning.isFree(shard) && !shards.busy[shard]) {
                 continue; // an operation on this shard failed recently; do not delay the other shards for it
             }
             left++;
-            if (round.isFree(shard) && round.roomFor(RULE, shard)) {
-                round.transfer(
+            if (planning.isFree(shard) && planning.roomFor(RULE, shard)) {
+                planning.transfer(
                         RULE,
                         shard,
                         to,
@@ -90,7 +91,7 @@ final class DrainRule {
         for (int i = 0; i < shards.replicaCount(shard); i++) {
             int other = shards.node(shard, i);
             if (other != node
-                    && round.couldLead(shard, i)
+                    && planning.couldLead(shard, i)
                     && (best == NodeTable.UNKNOWN || weight(other) < weight(best))) {
                 best = other;
             }
@@ -99,26 +100,26 @@ final class DrainRule {
     }
 
     private double weight(int node) {
-        return round.loaded ? nodes.load[node] : nodes.leaders[node];
+        return planning.loaded ? nodes.load[node] : nodes.leaders[node];
     }
 
     private void moveReplicas(int node) {
         for (int i = 0; i < shards.countOn(node); i++) {
             int shard = shards.on(node, i);
-            if (!round.isFree(shard)) {
+            if (!planning.isFree(shard)) {
                 continue;
             }
-            if (round.healthyVoters(shard) < Round.majority(round.voters(shard))) {
-                round.leave(RULE, shard, "the shard has no quorum, so its replica cannot be moved");
+            if (planning.healthyVoters(shard) < PlanningPass.majority(planning.voters(shard))) {
+                planning.recordNotDone(RULE, shard, "the shard has no quorum, so its replica cannot be moved");
                 continue;
             }
             String refusal = targets.choose(shard, node);
             if (refusal != null) {
-                round.leave(RULE, shard, refusal);
+                planning.recordNotDone(RULE, shard, refusal);
                 continue;
             }
             String to = nodes.name(targets.chosen());
-            round.add(
+            planning.add(
                     RULE,
                     new Operation.MoveReplica(
                             shards.state(shard).id(), shards.state(shard).epoch(), nodes.name(node), to),
@@ -130,13 +131,13 @@ final class DrainRule {
 
     private void release(int node) {
         String name = nodes.name(node);
-        for (RunningOperation running : round.running) {
+        for (RunningOperation running : planning.running) {
             if (running.operation().concerns(name)) {
                 return;
             }
         }
-        if (round.ledger.refusesOperation() == null) {
-            round.add(RULE, new Operation.ReleaseNode(name), name + " is draining and has no replica left");
+        if (planning.budgets.refusesOperation() == null) {
+            planning.add(RULE, new Operation.ReleaseNode(name), name + " is draining and has no replica left");
         }
     }
 }

@@ -11,30 +11,30 @@ final class HotKeyRule {
 
     private static final Rule RULE = Rule.HOT_KEY;
 
-    private final Round round;
+    private final PlanningPass planning;
     private final ShardTable shards;
     private final PlanSettings.Splitting settings;
 
-    HotKeyRule(Round round) {
-        this.round = round;
-        this.shards = round.shards;
-        this.settings = round.settings.splitting();
+    HotKeyRule(PlanningPass planning) {
+        this.planning = planning;
+        this.shards = planning.shards;
+        this.settings = planning.settings.splitting();
     }
 
     void apply() {
         for (int s = 0; s < shards.size; s++) {
             // A new driver has no load reports at first, and a missing report must not end the relief.
-            if (shards.told[s] && !shards.state(s).relieved().isEmpty()) {
+            if (shards.hasLoadReport[s] && !shards.state(s).relieved().isEmpty()) {
                 endRelief(s);
             }
         }
-        if (!round.loaded) {
+        if (!planning.loaded) {
             return;
         }
         for (int s = 0; s < shards.size; s++) {
             HotKey key = shards.load(s).hotKeys().isEmpty() ? null : dominant(s);
-            if (key != null && round.isFree(s) && isHot(s) && round.roomFor(RULE, s)) {
-                round.add(
+            if (key != null && planning.isFree(s) && isHot(s) && planning.roomFor(RULE, s)) {
+                planning.add(
                         RULE,
                         new Operation.RelieveKey(
                                 shards.state(s).id(), shards.state(s).epoch(), key.slot(), key.key()),
@@ -65,9 +65,9 @@ final class HotKeyRule {
         return shards.state(shard).relieved().isEmpty()
                 && leader != NodeTable.UNKNOWN
                 && shards.load(shard).opsPerSecond() >= settings.minOpsPerSecond()
-                && shards.costOn(shard, leader) >= settings.minShare() * round.meanLoad
-                && round.nodes.load[leader] > round.settings.balance().start() * round.meanLoad
-                && round.shortage.isOn(leader);
+                && shards.costOn(shard, leader) >= settings.minShare() * planning.meanLoad
+                && planning.nodes.load[leader] > planning.settings.balance().start() * planning.meanLoad
+                && planning.shortage.isOn(leader);
     }
 
     private void endRelief(int shard) {
@@ -80,8 +80,8 @@ final class HotKeyRule {
             }
             double ops = shards.load(shard).opsPerSecond();
             boolean cool = share < settings.endShare() || ops < settings.minOpsPerSecond() / 2;
-            if (cool && round.isFree(shard) && round.roomFor(RULE, shard)) {
-                round.add(
+            if (cool && planning.isFree(shard) && planning.roomFor(RULE, shard)) {
+                planning.add(
                         RULE,
                         new Operation.EndRelief(
                                 shards.state(shard).id(), shards.state(shard).epoch(), relieved.slot(), relieved.key()),

@@ -33,7 +33,7 @@ final class LeaderBalance {
      */
     private static final double LEAST_PART = 0.5;
 
-    private final Round round;
+    private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
     private final PlanSettings.Balance balance;
@@ -76,39 +76,39 @@ final class LeaderBalance {
         SLOTS
     }
 
-    LeaderBalance(Round round) {
-        this.round = round;
-        this.nodes = round.nodes;
-        this.shards = round.shards;
-        this.balance = round.settings.balance();
+    LeaderBalance(PlanningPass planning) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
+        this.balance = planning.settings.balance();
         this.one = new double[shards.size];
         Arrays.fill(one, 1);
-        this.transfersLeft = round.settings.budgets().transfersPerNodeAndMinute() * nodes.activeCount - lastMinute();
+        this.transfersLeft = planning.settings.budgets().transfersPerNodeAndMinute() * nodes.activeCount - lastMinute();
     }
 
     void apply() {
         if (nodes.activeCount < 2) {
             return;
         }
-        boolean spreads = round.loaded && !round.shortage.isNowhere();
+        boolean spreads = planning.loaded && !planning.shortage.isNowhere();
         if (spreads) {
             Measure load = new Measure(
                     nodes.load,
                     shards.leadCost,
-                    round.meanLoad,
-                    balance.gain() * round.meanLoad,
+                    planning.meanLoad,
+                    balance.gain() * planning.meanLoad,
                     0,
                     Kind.WHOLE_LOAD,
                     "load");
             even(load, balance.start(), balance.stop());
-        } else if (round.loaded) {
+        } else if (planning.loaded) {
             recordWhyNotSpread();
         }
         returnToPreferred();
         double meanLead = nodes.mean(nodes.steadyLead);
-        if (round.loaded && !spreads) {
+        if (planning.loaded && !spreads) {
             fillNodesWithFewSlots();
-        } else if (round.loaded && meanLead > 0) {
+        } else if (planning.loaded && meanLead > 0) {
             double[] steadyCost = new double[shards.size];
             for (int s = 0; s < shards.size; s++) {
                 steadyCost[s] = shards.leadCost[s] * shards.steadiness[s];
@@ -122,7 +122,7 @@ final class LeaderBalance {
                     Kind.LEADING_LOAD,
                     "leading load");
             even(lead, balance.leaderStart(), balance.leaderStop());
-        } else if (!round.loaded) {
+        } else if (!planning.loaded) {
             double mean = nodes.mean(nodes.leaders);
             even(
                     new Measure(nodes.leaders, one, mean, 0.5, 0, Kind.LEADERS, "number of leaders"),
@@ -134,16 +134,16 @@ final class LeaderBalance {
     private int lastMinute() {
         int count = 0;
         for (int s = 0; s < shards.size; s++) {
-            count += round.hasPassed(shards.state(s).stamps().transferredMillis(), 60_000) ? 0 : 1;
+            count += planning.hasPassed(shards.state(s).stamps().transferredMillis(), 60_000) ? 0 : 1;
         }
-        for (RunningOperation running : round.running) {
+        for (RunningOperation running : planning.running) {
             count += running.operation() instanceof Operation.TransferLeader ? 1 : 0;
         }
         return count;
     }
 
     private boolean hasRoom() {
-        return transfersLeft > 0 && round.ledger.refusesOperation() == null;
+        return transfersLeft > 0 && planning.budgets.refusesOperation() == null;
     }
 
     /**
@@ -158,7 +158,7 @@ final class LeaderBalance {
     private void even(Measure measure, double start, double stop) {
         for (int node : descending(measure.ofNode)) {
             if (!hasRoom()) {
-                round.leave(
+                planning.recordNotDone(
                         RULE,
                         "the " + measure.unit,
                         "budget: the limit on concurrent operations or on transfers per minute is reached");
@@ -177,11 +177,11 @@ final class LeaderBalance {
 
     private void recordWhyNotSpread() {
         for (int n = 0; n < nodes.size; n++) {
-            double share = nodes.load[n] / round.meanLoad;
+            double share = nodes.load[n] / planning.meanLoad;
             if (nodes.isUp(n) && share > balance.start()) {
                 String why = "the node carries " + Descriptions.share(share) + " times the mean load, but "
-                        + round.shortage.whyNot(n);
-                round.leave(RULE, "node " + nodes.name(n), why);
+                        + planning.shortage.whyNot(n);
+                planning.recordNotDone(RULE, "node " + nodes.name(n), why);
             }
         }
     }
@@ -205,7 +205,7 @@ final class LeaderBalance {
     }
 
     private boolean takes(Measure measure, int node) {
-        return !measure.isLoad() || round.shortage.leavesRoomOn(node);
+        return !measure.isLoad() || planning.shortage.leavesRoomOn(node);
     }
 
     /**
@@ -242,7 +242,7 @@ final class LeaderBalance {
             }
             if (bestReduction <= 0) {
                 if (planned == 0) {
-                    round.leave(
+                    planning.recordNotDone(
                             RULE,
                             "node " + nodes.name(node),
                             "the node's " + measure.unit
@@ -294,7 +294,7 @@ final class LeaderBalance {
         int from = shards.leader[shard];
         int to = shards.node(shard, replica);
         double cost = measure.ofShard[shard];
-        if (to == from || cost <= 0 || cost < least || !round.couldLead(shard, replica) || !takes(measure, to)) {
+        if (to == from || cost <= 0 || cost < least || !planning.couldLead(shard, replica) || !takes(measure, to)) {
             return;
         }
         double higher = measure.ofNode[from];
@@ -312,14 +312,14 @@ final class LeaderBalance {
     private boolean isBearable(Measure measure, double cost, int from, int to) {
         return switch (measure.kind) {
             case WHOLE_LOAD -> true;
-            case LEADING_LOAD -> round.sparesWhole(cost, from, to);
+            case LEADING_LOAD -> planning.keepsTotalLoadBalanced(cost, from, to);
             case LEADERS -> true;
-            case SLOTS -> round.bears(to, cost);
+            case SLOTS -> planning.bears(to, cost);
         };
     }
 
     private boolean isMovable(int shard) {
-        return round.isFree(shard) && round.hasCooled(shard);
+        return planning.isFree(shard) && planning.hasCooled(shard);
     }
 
     private void transfer(Measure measure) {
@@ -353,8 +353,8 @@ final class LeaderBalance {
                 continue;
             }
             for (int r = 0; r < shards.replicaCount(s); r++) {
-                if (shards.node(s, r) == to && round.couldLead(s, r) && hasRoomFor(s, leader, to)) {
-                    if (!round.roomFor(RULE, s)) {
+                if (shards.node(s, r) == to && planning.couldLead(s, r) && hasRoomFor(s, leader, to)) {
+                    if (!planning.roomFor(RULE, s)) {
                         return;
                     }
                     add(s, to, nodes.name(to) + " is the shard's preferred leader and has room for the load");
@@ -364,14 +364,15 @@ final class LeaderBalance {
     }
 
     private boolean hasRoomFor(int shard, int from, int to) {
-        return round.loaded
-                ? nodes.load[to] + shards.leadCost[shard] <= Math.max(balance.stop() * round.meanLoad, nodes.load[from])
+        return planning.loaded
+                ? nodes.load[to] + shards.leadCost[shard]
+                        <= Math.max(balance.stop() * planning.meanLoad, nodes.load[from])
                 : nodes.leaders[to] + 1 <= Math.max(nodes.leaders[from], nodes.mean(nodes.leaders) + 1);
     }
 
     private void add(int shard, int to, String reason) {
         transfersLeft--;
-        round.transfer(RULE, shard, to, reason);
+        planning.transfer(RULE, shard, to, reason);
     }
 
     private List<Integer> descending(double[] metric) {

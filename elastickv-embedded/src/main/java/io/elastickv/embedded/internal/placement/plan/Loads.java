@@ -42,7 +42,7 @@ public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNo
     }
 
     /** Returns whether the node has reported recently. Also returns true if there is no report from any node. */
-    boolean isHeard(String node) {
+    boolean hasReported(String node) {
         return useByNode.isEmpty() || useByNode.containsKey(node);
     }
 

@@ -16,7 +16,7 @@ final class MergeRule {
     private static final Rule RULE = Rule.MERGE;
     private static final int SLOTS = 16384;
 
-    private final Round round;
+    private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
     private final Targets targets;
@@ -26,14 +26,14 @@ final class MergeRule {
 
     private int remaining;
 
-    MergeRule(Round round, Targets targets) {
-        this.round = round;
-        this.nodes = round.nodes;
-        this.shards = round.shards;
+    MergeRule(PlanningPass planning, Targets targets) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
         this.targets = targets;
-        this.settings = round.settings.merging();
-        this.remaining = round.shards.size;
-        for (RunningOperation running : round.running) {
+        this.settings = planning.settings.merging();
+        this.remaining = planning.shards.size;
+        for (RunningOperation running : planning.running) {
             if (running.operation() instanceof Operation.MergeShards) {
                 remaining--;
             }
@@ -82,15 +82,15 @@ final class MergeRule {
     private boolean isCold(int shard) {
         ShardLoad load = shards.load(shard);
         ShardStamps stamps = shards.state(shard).stamps();
-        long now = round.now;
+        long now = planning.now;
         return load.coldSinceMillis() != ShardLoad.NOT_COLD
                 && now - load.coldSinceMillis() >= settings.coldMillis()
                 && load.opsPerSecond() < settings.coldOpsPerSecond()
-                && round.hasPassed(stamps.splitMillis(), settings.coldMillis())
+                && planning.hasPassed(stamps.splitMillis(), settings.coldMillis())
                 && shards.state(shard).relieved().isEmpty()
-                && round.isFree(shard)
-                && round.isWhole(shard)
-                && shards.replicaCount(shard) == Math.min(round.settings.replicationFactor(), nodes.activeCount);
+                && planning.isFree(shard)
+                && planning.isHealthy(shard)
+                && shards.replicaCount(shard) == Math.min(planning.settings.replicationFactor(), nodes.activeCount);
     }
 
     private boolean fits(int one, int other) {
@@ -106,13 +106,13 @@ final class MergeRule {
             follow(stays, follows);
             return;
         }
-        String shortage = round.memory.shortageInMerge(left, right);
+        String shortage = planning.memory.shortageInMerge(left, right);
         if (shortage != null) {
-            round.leave(RULE, left, Plan.NotDone.NO_MEMORY + shortage);
+            planning.recordNotDone(RULE, left, Plan.NotDone.NO_MEMORY + shortage);
         } else if (shards.leader[left] != shards.leader[right]) {
             followLeader(stays, follows);
-        } else if (round.roomFor(RULE, left)) {
-            round.add(
+        } else if (planning.roomFor(RULE, left)) {
+            planning.add(
                     RULE,
                     new Operation.MergeShards(
                             shards.state(left).id(),
@@ -121,7 +121,7 @@ final class MergeRule {
                             shards.state(right).epoch()),
                     "this shard and shard " + shards.state(right).id() + " have each had less than "
                             + Descriptions.count(settings.coldOpsPerSecond()) + " operations/s for "
-                            + (round.now
+                            + (planning.now
                                             - Math.max(
                                                     shards.load(left).coldSinceMillis(),
                                                     shards.load(right).coldSinceMillis()))
@@ -136,8 +136,8 @@ final class MergeRule {
     private void followLeader(int stays, int follows) {
         int to = shards.leader[stays];
         for (int i = 0; i < shards.replicaCount(follows); i++) {
-            if (shards.node(follows, i) == to && round.couldLead(follows, i) && round.roomFor(RULE, follows)) {
-                round.transfer(
+            if (shards.node(follows, i) == to && planning.couldLead(follows, i) && planning.roomFor(RULE, follows)) {
+                planning.transfer(
                         RULE,
                         follows,
                         to,
@@ -170,10 +170,10 @@ final class MergeRule {
         }
         String refusal = whyNot(follows, to, size);
         if (refusal != null) {
-            round.leave(RULE, follows, refusal);
+            planning.recordNotDone(RULE, follows, refusal);
             return;
         }
-        round.add(
+        planning.add(
                 RULE,
                 new Operation.MoveReplica(
                         shards.state(follows).id(), shards.state(follows).epoch(), nodes.name(from), nodes.name(to)),
@@ -188,8 +188,8 @@ final class MergeRule {
         if (to == NodeTable.UNKNOWN) {
             return "the shard could be merged with its neighbor, but none of the neighbor's nodes can take a replica";
         }
-        String refusal = round.ledger.refusesMove(size);
-        return refusal == null && (!round.ledger.roomInto(to) || !round.ledger.roomOutOf(shards.leader[shard]))
+        String refusal = planning.budgets.refusesMove(size);
+        return refusal == null && (!planning.budgets.roomInto(to) || !planning.budgets.roomOutOf(shards.leader[shard]))
                 ? "budget: the source or the target node has reached its limit of concurrent snapshot transfers"
                 : refusal;
     }

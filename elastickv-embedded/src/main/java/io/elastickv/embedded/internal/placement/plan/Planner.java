@@ -22,19 +22,19 @@ public final class Planner {
      * @throws IllegalArgumentException if the catalog is inconsistent
      */
     public static Plan plan(CatalogView catalog, Loads loads, long nowMillis) {
-        Round round = new Round(catalog, loads, nowMillis);
-        Targets targets = new Targets(round);
-        new ReplicationRule(round, targets).apply();
-        new ZoneRule(round, targets).apply();
-        new DrainRule(round, targets).apply();
-        HotKeyRule hotKeys = new HotKeyRule(round);
+        PlanningPass planning = new PlanningPass(catalog, loads, nowMillis);
+        Targets targets = new Targets(planning);
+        new ReplicationRule(planning, targets).apply();
+        new ZoneRule(planning, targets).apply();
+        new DrainRule(planning, targets).apply();
+        HotKeyRule hotKeys = new HotKeyRule(planning);
         hotKeys.apply();
-        new MergeRule(round, targets).apply();
-        new LeaderBalance(round).apply();
-        new SplitRule(round, targets, hotKeys).apply();
-        ReplicaBalance.apply(round, targets);
-        new UndoSplitRule(round).apply();
-        return round.toPlan();
+        new MergeRule(planning, targets).apply();
+        new LeaderBalance(planning).apply();
+        new SplitRule(planning, targets, hotKeys).apply();
+        ReplicaBalance.apply(planning, targets);
+        new UndoSplitRule(planning).apply();
+        return planning.toPlan();
     }
 
     /**
@@ -43,19 +43,19 @@ public final class Planner {
      * @return the reason why the operation does not fit, or null if it fits
      */
     public static @Nullable String checkMemory(Operation operation, CatalogView catalog, Loads loads, long nowMillis) {
-        Round round = new Round(catalog, loads, nowMillis);
-        int shard = operation instanceof Operation.OfShard of ? round.shards.indexOf(of.shard()) : -1;
+        PlanningPass planning = new PlanningPass(catalog, loads, nowMillis);
+        int shard = operation instanceof Operation.OfShard of ? planning.shards.indexOf(of.shard()) : -1;
         String shortage = null;
         if (shard >= 0 && operation instanceof Operation.MergeShards merge) {
-            int right = round.shards.indexOf(merge.right());
-            shortage = right < 0 ? null : round.memory.shortageInMerge(shard, right);
+            int right = planning.shards.indexOf(merge.right());
+            shortage = right < 0 ? null : planning.memory.shortageInMerge(shard, right);
         } else if (shard >= 0 && operation instanceof Operation.OfReplicas change) {
             String target = change.adds();
-            int node = target == null ? NodeTable.UNKNOWN : round.nodes.indexOf(target);
+            int node = target == null ? NodeTable.UNKNOWN : planning.nodes.indexOf(target);
             if (node != NodeTable.UNKNOWN
-                    && !round.shards.isOn(shard, node)
-                    && !round.memory.fits(shard, node, MemoryRoom.Margin.NONE)) {
-                shortage = round.memory.describeShortage(shard, node);
+                    && !planning.shards.isOn(shard, node)
+                    && !planning.memory.fits(shard, node, MemoryRoom.Margin.NONE)) {
+                shortage = planning.memory.describeShortage(shard, node);
             }
         }
         return shortage == null ? null : Plan.NotDone.NO_MEMORY + shortage;

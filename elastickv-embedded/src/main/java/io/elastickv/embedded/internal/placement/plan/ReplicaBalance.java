@@ -27,7 +27,7 @@ final class ReplicaBalance {
      */
     private static final int ABSENT_PART = 50;
 
-    private final Round round;
+    private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
     private final Targets targets;
@@ -45,12 +45,12 @@ final class ReplicaBalance {
     /** The cost below which a replica is not worth a move. */
     private double least;
 
-    private ReplicaBalance(Round round, Targets targets, boolean byLoad) {
-        this.round = round;
-        this.nodes = round.nodes;
-        this.shards = round.shards;
+    private ReplicaBalance(PlanningPass planning, Targets targets, boolean byLoad) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
         this.targets = targets;
-        this.balance = round.settings.balance();
+        this.balance = planning.settings.balance();
         this.byLoad = byLoad;
         this.rule = byLoad ? Rule.LOAD_BALANCE : Rule.COUNT_BALANCE;
         this.metric = byLoad ? nodes.steadyLoad : nodes.replicas;
@@ -58,21 +58,21 @@ final class ReplicaBalance {
         this.gain = byLoad ? balance.gain() * mean : 0.5;
     }
 
-    static void apply(Round round, Targets targets) {
-        if (round.nodes.activeCount < 2) {
+    static void apply(PlanningPass planning, Targets targets) {
+        if (planning.nodes.activeCount < 2) {
             return;
         }
-        if (round.nodes.awaited * ABSENT_PART > round.nodes.activeCount) {
-            round.leave(
+        if (planning.nodes.awaited * ABSENT_PART > planning.nodes.activeCount) {
+            planning.recordNotDone(
                     Rule.LOAD_BALANCE,
                     "the replicas",
                     "balancing is paused because some nodes do not answer and may come back");
             return;
         }
-        if (round.loaded && !round.shortage.isNowhere()) {
-            new ReplicaBalance(round, targets, true).even();
+        if (planning.loaded && !planning.shortage.isNowhere()) {
+            new ReplicaBalance(planning, targets, true).even();
         }
-        new ReplicaBalance(round, targets, false).even();
+        new ReplicaBalance(planning, targets, false).even();
     }
 
     private void even() {
@@ -99,7 +99,7 @@ final class ReplicaBalance {
     }
 
     private boolean takes(int node) {
-        return !byLoad || round.shortage.leavesRoomOn(node);
+        return !byLoad || planning.shortage.leavesRoomOn(node);
     }
 
     /**
@@ -119,8 +119,8 @@ final class ReplicaBalance {
             return true;
         }
         return high
-                ? nodes.load[node] > balance.start() * round.meanLoad
-                : nodes.load[node] < round.meanLoad / balance.start() && !isReturning(node);
+                ? nodes.load[node] > balance.start() * planning.meanLoad
+                : nodes.load[node] < planning.meanLoad / balance.start() && !isReturning(node);
     }
 
     /**
@@ -128,15 +128,15 @@ final class ReplicaBalance {
      * receives more replicas.
      */
     private boolean isReturning(int node) {
-        return round.now - nodes.state(node).livenessSinceMillis()
-                        < round.settings.cooldowns().moveMillis()
+        return planning.now - nodes.state(node).livenessSinceMillis()
+                        < planning.settings.cooldowns().moveMillis()
                 && nodes.replicas[node] > nodes.mean(nodes.replicas) / 2;
     }
 
     private boolean hasRoom() {
-        String refusal = round.ledger.refusesMove(0);
+        String refusal = planning.budgets.refusesMove(0);
         if (refusal != null) {
-            round.leave(rule, "the " + (byLoad ? "load" : "number") + " of replicas", refusal);
+            planning.recordNotDone(rule, "the " + (byLoad ? "load" : "number") + " of replicas", refusal);
         }
         return refusal == null;
     }
@@ -144,7 +144,7 @@ final class ReplicaBalance {
     private void relieve(int from, double until) {
         int planned = 0;
         least = nodes.replicas[from] > 0 ? metric[from] / nodes.replicas[from] / 4 : 0;
-        while (metric[from] > until && round.ledger.refusesMove(0) == null) {
+        while (metric[from] > until && planning.budgets.refusesMove(0) == null) {
             bestScore = 0;
             for (int i = 0; i < shards.countOn(from); i++) {
                 int shard = shards.on(from, i);
@@ -159,7 +159,7 @@ final class ReplicaBalance {
             planned++;
         }
         if (planned == 0) {
-            round.leave(
+            planning.recordNotDone(
                     rule,
                     "node " + nodes.name(from),
                     "the node is above the mean, but no move would make a clear difference");
@@ -184,7 +184,10 @@ final class ReplicaBalance {
 
     private void fill(int to, double until) {
         boolean moved = true;
-        while (moved && metric[to] < until && round.ledger.refusesMove(0) == null && round.ledger.roomInto(to)) {
+        while (moved
+                && metric[to] < until
+                && planning.budgets.refusesMove(0) == null
+                && planning.budgets.roomInto(to)) {
             moved = false;
             for (int k = ascending.size() - 1; k >= 0 && !moved; k--) {
                 int from = ascending.get(k);
@@ -218,14 +221,14 @@ final class ReplicaBalance {
     }
 
     private boolean isMovable(int shard, int from) {
-        return round.isFree(shard)
-                && round.hasCooled(shard)
-                && round.isWhole(shard)
-                && shards.replicaCount(shard) >= round.settings.replicationFactor()
+        return planning.isFree(shard)
+                && planning.hasCooled(shard)
+                && planning.isHealthy(shard)
+                && shards.replicaCount(shard) >= planning.settings.replicationFactor()
                 // Moving a leader disturbs its clients, which is not justified merely to balance the counts.
                 && (byLoad || shards.leader[shard] != from || shards.replicaCount(shard) == 1)
-                && round.ledger.roomOutOf(shards.leader[shard])
-                && round.ledger.refusesMove(shards.state(shard).sizeBytes()) == null;
+                && planning.budgets.roomOutOf(shards.leader[shard])
+                && planning.budgets.refusesMove(shards.state(shard).sizeBytes()) == null;
     }
 
     private boolean helps(int shard, int from, int to) {
@@ -236,19 +239,19 @@ final class ReplicaBalance {
 
     private boolean isPossible(int shard, int from, int to) {
         return targets.fitsAmply(shard, to, shards.state(shard).sizeBytes())
-                && round.ledger.roomInto(to)
+                && planning.budgets.roomInto(to)
                 && targets.keepsZones(shard, from, to)
-                && (byLoad || !round.loaded || sparesLoad(shard, from, to));
+                && (byLoad || !planning.loaded || sparesLoad(shard, from, to));
     }
 
     /** Returns whether a move that balances the counts keeps the load balanced, as far as load balance is required. */
     private boolean sparesLoad(int shard, int from, int to) {
         double cost = shards.costOn(shard, from);
-        if (round.shortage.isNowhere()) {
-            return round.bears(to, cost);
+        if (planning.shortage.isNowhere()) {
+            return planning.bears(to, cost);
         }
-        return nodes.load[to] + cost <= balance.stop() * round.meanLoad
-                && (nodes.load[from] - cost >= round.meanLoad / balance.stop() || cost < 0.005 * round.meanLoad);
+        return nodes.load[to] + cost <= balance.stop() * planning.meanLoad
+                && (nodes.load[from] - cost >= planning.meanLoad / balance.stop() || cost < 0.005 * planning.meanLoad);
     }
 
     private void consider(int shard, int from, int to) {
@@ -257,7 +260,7 @@ final class ReplicaBalance {
                 cost * (metric[from] - metric[to] - cost) / (shards.state(shard).sizeBytes() + BASE_BYTES);
         if (!byLoad) {
             // Prefer replicas with little load.
-            score /= 1 + (round.loaded ? shards.costOn(shard, from) / round.meanLoad : 0);
+            score /= 1 + (planning.loaded ? shards.costOn(shard, from) / planning.meanLoad : 0);
         }
         if (score > bestScore) {
             bestScore = score;
@@ -279,7 +282,7 @@ final class ReplicaBalance {
                         + " has " + Descriptions.count(metric[bestTo]) + ", and the mean is " + Descriptions.share(mean)
                         + "; "
                         + moving;
-        round.add(
+        planning.add(
                 rule,
                 new Operation.MoveReplica(state.id(), state.epoch(), nodes.name(from), nodes.name(bestTo)),
                 figures);

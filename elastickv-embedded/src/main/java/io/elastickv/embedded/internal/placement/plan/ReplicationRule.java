@@ -16,18 +16,18 @@ final class ReplicationRule {
 
     private static final Rule RULE = Rule.REPLICATION;
 
-    private final Round round;
+    private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
     private final Targets targets;
     private final int factor;
 
-    ReplicationRule(Round round, Targets targets) {
-        this.round = round;
-        this.nodes = round.nodes;
-        this.shards = round.shards;
+    ReplicationRule(PlanningPass planning, Targets targets) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
         this.targets = targets;
-        this.factor = round.settings.replicationFactor();
+        this.factor = planning.settings.replicationFactor();
     }
 
     private record Case(int shard, int spare) {}
@@ -35,14 +35,14 @@ final class ReplicationRule {
     void apply() {
         List<Case> cases = new ArrayList<>();
         for (int s = 0; s < shards.size; s++) {
-            if (!isCorrectlyReplicated(s) && round.isFree(s)) {
-                cases.add(new Case(s, round.healthyVoters(s) - Round.majority(round.voters(s))));
+            if (!isCorrectlyReplicated(s) && planning.isFree(s)) {
+                cases.add(new Case(s, planning.healthyVoters(s) - PlanningPass.majority(planning.voters(s))));
             }
         }
         cases.sort(Comparator.comparingInt(Case::spare).thenComparingInt(Case::shard));
         for (Case one : cases) {
             if (one.spare < 0) {
-                round.leave(
+                planning.recordNotDone(
                         RULE,
                         one.shard,
                         "the shard has no quorum and cannot be repaired until its nodes return; restart those nodes");
@@ -105,18 +105,18 @@ final class ReplicationRule {
             remove(shard, learner, "the learner on " + nameOf(shard, learner) + " was left behind and is not needed");
             return;
         }
-        String refusal = round.ledger.refusesMove(shards.state(shard).sizeBytes());
-        if (refusal == null && !round.ledger.roomInto(node)) {
+        String refusal = planning.budgets.refusesMove(shards.state(shard).sizeBytes());
+        if (refusal == null && !planning.budgets.roomInto(node)) {
             refusal = "budget: node " + nodes.name(node) + " has reached its limit of incoming snapshots";
         }
-        if (refusal == null && !round.ledger.roomOutOf(shards.leader[shard])) {
+        if (refusal == null && !planning.budgets.roomOutOf(shards.leader[shard])) {
             refusal = "budget: the leader's node has reached its limit of outgoing snapshots";
         }
         if (refusal != null) {
-            round.leave(RULE, shard, refusal);
+            planning.recordNotDone(RULE, shard, refusal);
             return;
         }
-        round.add(
+        planning.add(
                 RULE,
                 new Operation.AddReplica(id(shard), epoch(shard), nodes.name(node)),
                 "the learner on " + nodes.name(node) + " was left behind and a voter is missing");
@@ -125,12 +125,12 @@ final class ReplicationRule {
     private void replace(int shard, int lost, int present) {
         String refusal = targets.choose(shard, shards.node(shard, lost));
         if (refusal != null) {
-            round.leave(RULE, shard, refusal);
+            planning.recordNotDone(RULE, shard, refusal);
             return;
         }
         String to = nodes.name(targets.chosen());
         String dead = nameOf(shard, lost);
-        round.add(
+        planning.add(
                 RULE,
                 new Operation.ReplaceDeadReplica(id(shard), epoch(shard), dead, to),
                 "node " + dead + " " + absence(shard, lost) + ", and " + present + " of " + factor
@@ -143,20 +143,20 @@ final class ReplicationRule {
         if (node == NodeTable.UNKNOWN) {
             return "is no longer a member";
         }
-        return "has been down for " + (round.now - nodes.state(node).livenessSinceMillis()) / 1000 + " s"
+        return "has been down for " + (planning.now - nodes.state(node).livenessSinceMillis()) / 1000 + " s"
                 + (nodes.isDraining(node)
                         ? " and was draining"
-                        : " (the grace period is " + round.settings.graceMillis() / 1000 + " s)");
+                        : " (the grace period is " + planning.settings.graceMillis() / 1000 + " s)");
     }
 
     private void addTo(int shard, int present) {
         String refusal = targets.choose(shard, NodeTable.UNKNOWN);
         if (refusal != null) {
-            round.leave(RULE, shard, refusal);
+            planning.recordNotDone(RULE, shard, refusal);
             return;
         }
         String to = nodes.name(targets.chosen());
-        round.add(
+        planning.add(
                 RULE,
                 new Operation.AddReplica(id(shard), epoch(shard), to),
                 "the shard has " + present + " of " + factor + " replicas; " + to + " has the most room and fetches "
@@ -186,7 +186,7 @@ final class ReplicationRule {
             }
         }
         if (worst < 0) {
-            round.leave(
+            planning.recordNotDone(
                     RULE,
                     shard,
                     "none of the shard's " + present + " replicas can be removed without risking its quorum");
@@ -204,19 +204,19 @@ final class ReplicationRule {
      * {@code healthy} says whether the removed voter is reachable.
      */
     private boolean keepsQuorum(int shard, boolean healthy) {
-        int left = round.healthyVoters(shard) - (healthy ? 1 : 0);
-        return left >= Round.majority(round.voters(shard) - 1);
+        int left = planning.healthyVoters(shard) - (healthy ? 1 : 0);
+        return left >= PlanningPass.majority(planning.voters(shard) - 1);
     }
 
     private void remove(int shard, int i, String reason) {
         int node = shards.node(shard, i);
         boolean voter = shards.replica(shard, i).voter();
         if (node != NodeTable.UNKNOWN && node == shards.leader[shard]) {
-            round.leave(RULE, shard, "the replica to be removed is still the leader");
+            planning.recordNotDone(RULE, shard, "the replica to be removed is still the leader");
         } else if (voter && !keepsQuorum(shard, nodes.isUp(node))) {
-            round.leave(RULE, shard, "removing a replica would risk the shard's quorum");
-        } else if (round.roomFor(RULE, shard)) {
-            round.add(RULE, new Operation.RemoveReplica(id(shard), epoch(shard), nameOf(shard, i)), reason);
+            planning.recordNotDone(RULE, shard, "removing a replica would risk the shard's quorum");
+        } else if (planning.roomFor(RULE, shard)) {
+            planning.add(RULE, new Operation.RemoveReplica(id(shard), epoch(shard), nameOf(shard, i)), reason);
         }
     }
 

@@ -20,7 +20,7 @@ final class ShardTable {
      */
     final boolean[] busy;
     /** Whether a load report for the shard has been received. */
-    final boolean[] told;
+    final boolean[] hasLoadReport;
     /** The index of the leader's node, or {@link NodeTable#UNKNOWN}. */
     final int[] leader;
     /** The additional cost of leading the shard. */
@@ -46,7 +46,7 @@ final class ShardTable {
         states = sorted.toArray(new ShardState[0]);
         loads = new ShardLoad[size];
         busy = new boolean[size];
-        told = new boolean[size];
+        hasLoadReport = new boolean[size];
         leader = new int[size];
         leadCost = new double[size];
         replicaCost = new double[size];
@@ -65,7 +65,7 @@ final class ShardTable {
             ShardState state = states[s];
             String led = state.leader();
             leader[s] = led == null ? NodeTable.UNKNOWN : nodes.indexOf(led);
-            told[s] = given.byShard().containsKey(state.id());
+            hasLoadReport[s] = given.byShard().containsKey(state.id());
             ShardLoad load = given.of(state.id());
             loads[s] = load;
             steadiness[s] = load.steadiness();

@@ -37,14 +37,14 @@ final class Shortage {
         int open = 0;
         for (int n = 0; n < nodes.size; n++) {
             use[n] = loads.useOf(nodes.name(n));
-            room[n] = bySlots || (loads.isHeard(nodes.name(n)) && !(use[n] > balance.room()));
+            room[n] = bySlots || (loads.hasReported(nodes.name(n)) && !(use[n] > balance.room()));
             open += room[n] && nodes.active[n] ? 1 : 0;
         }
         double mean = nodes.mean(nodes.load);
         boolean none = true;
         for (int n = 0; n < nodes.size; n++) {
             int others = open - (room[n] && nodes.active[n] ? 1 : 0);
-            reason[n] = bySlots || (loads.isHeard(nodes.name(n)) && !(use[n] < scarce) && others > 0);
+            reason[n] = bySlots || (loads.hasReported(nodes.name(n)) && !(use[n] < scarce) && others > 0);
             // If a node is short of capacity with no more than the mean load, the shortage has another cause, and
             // moving load would not fix it. For nodes that do not report their utilization, the leading load is
             // balanced within a narrow band, so any such node with a normal load justifies balancing.

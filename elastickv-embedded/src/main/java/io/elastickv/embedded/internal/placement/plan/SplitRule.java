@@ -27,7 +27,7 @@ final class SplitRule {
      */
     private static final double LEAST_LED = 0.25;
 
-    private final Round round;
+    private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
     private final Targets targets;
@@ -35,30 +35,30 @@ final class SplitRule {
     private final PlanSettings.Splitting settings;
     private final PlanSettings.Balance balance;
 
-    SplitRule(Round round, Targets targets, HotKeyRule hotKeys) {
-        this.round = round;
-        this.nodes = round.nodes;
-        this.shards = round.shards;
+    SplitRule(PlanningPass planning, Targets targets, HotKeyRule hotKeys) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
         this.targets = targets;
         this.hotKeys = hotKeys;
-        this.settings = round.settings.splitting();
-        this.balance = round.settings.balance();
+        this.settings = planning.settings.splitting();
+        this.balance = planning.settings.balance();
     }
 
     void apply() {
-        if (round.loaded && nodes.activeCount > 1) {
+        if (planning.loaded && nodes.activeCount > 1) {
             for (int n = 0; n < nodes.size; n++) {
-                if (nodes.isUp(n) && nodes.load[n] > balance.start() * round.meanLoad && round.shortage.isOn(n)) {
+                if (nodes.isUp(n) && nodes.load[n] > balance.start() * planning.meanLoad && planning.shortage.isOn(n)) {
                     splitHottestOf(n);
                 }
             }
         }
         for (int s = 0; s < shards.size; s++) {
-            if (shards.state(s).sizeBytes() > settings.maxBytes() && round.isFree(s) && round.isWhole(s)) {
+            if (shards.state(s).sizeBytes() > settings.maxBytes() && planning.isFree(s) && planning.isHealthy(s)) {
                 splitForSize(s);
             }
         }
-        if (round.loaded && round.isQuiet()) {
+        if (planning.loaded && planning.isQuiet()) {
             splitForEvenness();
         }
     }
@@ -85,33 +85,34 @@ final class SplitRule {
     private boolean isSplittable(int shard, int node) {
         double cost = shards.costOn(shard, node);
         if (shards.busy[shard]
-                || cost < settings.minShare() * round.meanLoad
+                || cost < settings.minShare() * planning.meanLoad
                 || shards.load(shard).opsPerSecond() < settings.minOpsPerSecond()) {
             return false;
         }
         if (hotKeys.dominant(shard) != null) {
-            round.leave(
+            planning.recordNotDone(
                     RULE,
                     shard,
                     "a single key carries most of the shard's load, so hot-key relief applies instead of a split");
             return false;
         }
         if (shards.state(shard).slotCount() < 2) {
-            round.leave(RULE, shard, "the shard is overloaded, but has a single slot and cannot be split");
+            planning.recordNotDone(RULE, shard, "the shard is overloaded, but has a single slot and cannot be split");
             return false;
         }
-        if (!round.isFree(shard)
-                || !round.hasPassed(
+        if (!planning.isFree(shard)
+                || !planning.hasPassed(
                         shards.state(shard).stamps().splitMillis(),
-                        round.settings.cooldowns().splitMillis())) {
-            round.leave(RULE, shard, "the shard is in the cooldown after a recent split or a failed operation");
+                        planning.settings.cooldowns().splitMillis())) {
+            planning.recordNotDone(
+                    RULE, shard, "the shard is in the cooldown after a recent split or a failed operation");
             return false;
         }
-        if (!round.isWhole(shard)) {
-            round.leave(RULE, shard, "the shard is overloaded, but one of its replicas does not answer");
+        if (!planning.isHealthy(shard)) {
+            planning.recordNotDone(RULE, shard, "the shard is overloaded, but one of its replicas does not answer");
             return false;
         }
-        return cost > balance.start() * round.meanLoad || onlySplitHelps(shard, node);
+        return cost > balance.start() * planning.meanLoad || onlySplitHelps(shard, node);
     }
 
     /**
@@ -120,7 +121,7 @@ final class SplitRule {
      * shard.
      */
     private boolean onlySplitHelps(int shard, int node) {
-        double limit = nodes.load[node] - balance.gain() * round.meanLoad;
+        double limit = nodes.load[node] - balance.gain() * planning.meanLoad;
         boolean half = false;
         for (int i = 0; i < shards.replicaCount(shard); i++) {
             int other = shards.node(shard, i);
@@ -136,7 +137,7 @@ final class SplitRule {
         }
         for (int n = 0; n < nodes.size; n++) {
             if (n != node
-                    && round.shortage.leavesRoomOn(n)
+                    && planning.shortage.leavesRoomOn(n)
                     && targets.fitsAmply(shard, n, shards.state(shard).sizeBytes())
                     && targets.keepsZones(shard, node, n)
                     && nodes.load[n] + shards.costOn(shard, node) <= limit) {
@@ -148,27 +149,28 @@ final class SplitRule {
 
     /** Returns whether replica {@code i} can lead a part of the shard and its node has spare capacity. */
     private boolean couldRelieve(int shard, int i) {
-        return round.couldLead(shard, i) && round.shortage.leavesRoomOn(shards.node(shard, i));
+        return planning.couldLead(shard, i) && planning.shortage.leavesRoomOn(shards.node(shard, i));
     }
 
     private void splitForLoad(int shard, int node) {
         SlotLoads loads = shards.load(shard).slots();
         if (loads.total() <= 0) {
-            round.leave(RULE, shard, "the shard is overloaded, but the loads of its slots are not known yet");
+            planning.recordNotDone(
+                    RULE, shard, "the shard is overloaded, but the loads of its slots are not known yet");
             return;
         }
         SplitPoint point = SplitPoint.byLoad(shards.state(shard).slots(), loads, settings.imbalance());
         if (point == null) {
-            round.leave(
+            planning.recordNotDone(
                     RULE,
                     shard,
                     "every possible split of the shard has an imbalance above "
                             + Descriptions.percent(settings.imbalance()));
             return;
         }
-        String why = "the shard carries " + Descriptions.share(shards.costOn(shard, node) / round.meanLoad)
+        String why = "the shard carries " + Descriptions.share(shards.costOn(shard, node) / planning.meanLoad)
                 + " times the mean load of a node and " + nodes.name(node) + " carries "
-                + Descriptions.share(nodes.load[node] / round.meanLoad) + "; "
+                + Descriptions.share(nodes.load[node] / planning.meanLoad) + "; "
                 + (point.isolated() >= 0
                         ? "slot " + point.isolated() + " is isolated with " + Descriptions.percent(point.part())
                                 + " of its load"
@@ -184,7 +186,7 @@ final class SplitRule {
         double mean = nodes.mean(nodes.steadyLead);
         int high = nodes.highest(nodes.steadyLead);
         if (high == NodeTable.UNKNOWN
-                || !round.shortage.isOn(high)
+                || !planning.shortage.isOn(high)
                 || mean < LEAST_LED * nodes.mean(nodes.steadyLoad)
                 || nodes.steadyLead[high] <= balance.stop() * mean
                 || nodes.leadLoad[high] <= balance.stop() * nodes.mean(nodes.leadLoad)) {
@@ -210,13 +212,13 @@ final class SplitRule {
                         / 2;
                 if (cost >= most
                         && half >= cost * LEAST_FOR_TRANSFER
-                        && round.sparesWhole(shards.leadCost[shard], high, other)) {
+                        && planning.keepsTotalLoadBalanced(shards.leadCost[shard], high, other)) {
                     return; // The whole shard can be transferred once its cooldown has ended.
                 }
                 if (half > most
                         && cost > half
                         && cost >= settings.minShare() * mean
-                        && round.sparesWhole(half, high, other)
+                        && planning.keepsTotalLoadBalanced(half, high, other)
                         && isDivisible(shard)) {
                     most = half;
                     best = shard;
@@ -242,11 +244,12 @@ final class SplitRule {
 
     private boolean isDivisible(int shard) {
         ShardState state = shards.state(shard);
-        return round.isFree(shard)
-                && round.hasCooled(shard)
-                && round.hasPassed(
-                        state.stamps().splitMillis(), round.settings.cooldowns().moveMillis())
-                && round.isWhole(shard)
+        return planning.isFree(shard)
+                && planning.hasCooled(shard)
+                && planning.hasPassed(
+                        state.stamps().splitMillis(),
+                        planning.settings.cooldowns().moveMillis())
+                && planning.isHealthy(shard)
                 && state.slotCount() > 1
                 && state.relieved().isEmpty()
                 && hotKeys.dominant(shard) == null
@@ -260,7 +263,7 @@ final class SplitRule {
             point = SplitPoint.inTheMiddle(shards.state(shard).slots());
         }
         if (point == null) {
-            round.leave(RULE, shard, "the shard is too large, but has a single slot and cannot be split");
+            planning.recordNotDone(RULE, shard, "the shard is too large, but has a single slot and cannot be split");
             return;
         }
         split(
@@ -272,10 +275,10 @@ final class SplitRule {
     }
 
     private void split(int shard, SplitPoint point, int to, String why) {
-        if (!round.roomFor(RULE, shard)) {
+        if (!planning.roomFor(RULE, shard)) {
             return;
         }
-        round.add(
+        planning.add(
                 RULE,
                 new Operation.SplitShard(
                         shards.state(shard).id(),
@@ -295,7 +298,7 @@ final class SplitRule {
         for (int i = 0; i < shards.replicaCount(shard); i++) {
             int other = shards.node(shard, i);
             if (other != leader
-                    && (forLoad ? couldRelieve(shard, i) : round.couldLead(shard, i))
+                    && (forLoad ? couldRelieve(shard, i) : planning.couldLead(shard, i))
                     && nodes.load[other] + shards.leadCost[shard] * part <= nodes.load[leader]
                     && (best == NodeTable.UNKNOWN || nodes.load[other] < nodes.load[best])) {
                 best = other;

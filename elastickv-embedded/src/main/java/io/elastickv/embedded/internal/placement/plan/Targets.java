@@ -9,16 +9,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class Targets {
 
-    private final Round round;
+    private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
     private final double meanReplicas;
     private int chosen;
 
-    Targets(Round round) {
-        this.round = round;
-        this.nodes = round.nodes;
-        this.shards = round.shards;
+    Targets(PlanningPass planning) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
         this.meanReplicas = Math.max(1e-9, nodes.mean(nodes.replicas));
     }
 
@@ -31,11 +31,11 @@ final class Targets {
     @Nullable
     String choose(int shard, int leaving) {
         long size = shards.state(shard).sizeBytes();
-        String refusal = round.ledger.refusesMove(size);
+        String refusal = planning.budgets.refusesMove(size);
         if (refusal != null) {
             return refusal;
         }
-        if (!round.ledger.roomOutOf(shards.leader[shard])) {
+        if (!planning.budgets.roomOutOf(shards.leader[shard])) {
             return "budget: the leader's node has reached its limit of outgoing snapshots";
         }
         int bestZone = Integer.MAX_VALUE;
@@ -46,18 +46,20 @@ final class Targets {
         }
         if (bestZone == Integer.MAX_VALUE) {
             for (int n = 0; n < nodes.size; n++) {
-                if (nodes.active[n] && !shards.isOn(shard, n) && !round.memory.fits(shard, n, Margin.NONE)) {
-                    return Plan.NotDone.NO_MEMORY + round.memory.describeShortage(shard, n);
+                if (nodes.active[n] && !shards.isOn(shard, n) && !planning.memory.fits(shard, n, Margin.NONE)) {
+                    return Plan.NotDone.NO_MEMORY + planning.memory.describeShortage(shard, n);
                 }
             }
             return "no other node can take a replica: " + nodes.activeCount + " of " + nodes.size
-                    + " nodes are active, and the replication factor is " + round.settings.replicationFactor();
+                    + " nodes are active, and the replication factor is " + planning.settings.replicationFactor();
         }
         int best = -1;
         boolean doubtful = true;
         double least = Double.MAX_VALUE;
         for (int n = 0; n < nodes.size; n++) {
-            if (round.ledger.roomInto(n) && fits(shard, n, size) && inZone(shard, nodes.zone[n], leaving) == bestZone) {
+            if (planning.budgets.roomInto(n)
+                    && fits(shard, n, size)
+                    && inZone(shard, nodes.zone[n], leaving) == bestZone) {
                 double fill = fill(n);
                 if (best < 0 || (nodes.doubtful[n] == doubtful ? fill < least : doubtful)) {
                     doubtful = nodes.doubtful[n];
@@ -81,7 +83,7 @@ final class Targets {
     /** Returns how full a node is, as the sum of its replica count and its load, each relative to the mean. */
     double fill(int node) {
         double byCount = nodes.replicas[node] / meanReplicas;
-        return round.loaded ? byCount + nodes.load[node] / round.meanLoad : byCount;
+        return planning.loaded ? byCount + nodes.load[node] / planning.meanLoad : byCount;
     }
 
     /** Returns whether the node is eligible for a replica of the shard. */
@@ -90,12 +92,12 @@ final class Targets {
         return nodes.hostable[node]
                 && nodes.freeBytes[node] / 2 >= size
                 && !shards.isOn(shard, node)
-                && round.memory.fits(shard, node, Margin.NONE);
+                && planning.memory.fits(shard, node, Margin.NONE);
     }
 
     /** Returns whether a node may be given a replica in an optional move, which must leave it memory to spare. */
     boolean fitsAmply(int shard, int node, long size) {
-        return fits(shard, node, size) && round.memory.fitsAmply(shard, node);
+        return fits(shard, node, size) && planning.memory.fitsAmply(shard, node);
     }
 
     /**

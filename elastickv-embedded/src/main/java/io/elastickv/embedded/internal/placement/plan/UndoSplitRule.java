@@ -15,18 +15,18 @@ final class UndoSplitRule {
     /** The amount of data that can pass through the log in about one second. */
     private static final long MAX_MOVED_BYTES = 64L << 20;
 
-    private final Round round;
+    private final PlanningPass planning;
     private final ShardTable shards;
     private final PlanSettings.Merging settings;
 
-    UndoSplitRule(Round round) {
-        this.round = round;
-        this.shards = round.shards;
-        this.settings = round.settings.merging();
+    UndoSplitRule(PlanningPass planning) {
+        this.planning = planning;
+        this.shards = planning.shards;
+        this.settings = planning.settings.merging();
     }
 
     void apply() {
-        if (!round.isQuiet() || shards.size <= settings.minShards()) {
+        if (!planning.isQuiet() || shards.size <= settings.minShards()) {
             return;
         }
         Map<Integer, Integer> beginningAt = new HashMap<>();
@@ -39,10 +39,10 @@ final class UndoSplitRule {
             Integer right = isAtRest(left)
                     ? beginningAt.get(shards.state(left).slots().get(0).last() + 1)
                     : null;
-            if (right != null && spreadNothing(left, right) && round.roomFor(Rule.MERGE, left)) {
+            if (right != null && spreadNothing(left, right) && planning.roomFor(Rule.MERGE, left)) {
                 ShardState one = shards.state(left);
                 ShardState other = shards.state(right);
-                round.add(
+                planning.add(
                         Rule.MERGE,
                         new Operation.MergeShards(one.id(), one.epoch(), other.id(), other.epoch()),
                         "this shard and shard " + other.id()
@@ -60,18 +60,18 @@ final class UndoSplitRule {
         ShardState state = shards.state(shard);
         ShardStamps stamps = state.stamps();
         return stamps.splitMillis() != ShardStamps.NEVER
-                && round.hasPassed(stamps.splitMillis(), settings.coldMillis())
-                && round.hasPassed(stamps.transferredMillis(), settings.coldMillis())
-                && round.hasPassed(stamps.movedMillis(), settings.coldMillis())
-                && round.hasPassed(stamps.failedMillis(), settings.coldMillis())
+                && planning.hasPassed(stamps.splitMillis(), settings.coldMillis())
+                && planning.hasPassed(stamps.transferredMillis(), settings.coldMillis())
+                && planning.hasPassed(stamps.movedMillis(), settings.coldMillis())
+                && planning.hasPassed(stamps.failedMillis(), settings.coldMillis())
                 && shards.load(shard).opsPerSecond() >= settings.coldOpsPerSecond()
                 && state.slots().size() == 1
                 && state.relieved().isEmpty()
-                && round.isWhole(shard)
-                && round.shortage.couldDouble(shards.leader[shard])
-                && round.nodes.name(shards.leader[shard]).equals(state.preferredLeader())
-                && round.nodes.load[shards.leader[shard]]
-                        <= round.settings.balance().stop() * round.meanLoad;
+                && planning.isHealthy(shard)
+                && planning.shortage.couldDouble(shards.leader[shard])
+                && planning.nodes.name(shards.leader[shard]).equals(state.preferredLeader())
+                && planning.nodes.load[shards.leader[shard]]
+                        <= planning.settings.balance().stop() * planning.meanLoad;
     }
 
     private boolean spreadNothing(int left, int right) {

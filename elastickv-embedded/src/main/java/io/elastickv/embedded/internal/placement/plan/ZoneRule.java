@@ -8,15 +8,15 @@ final class ZoneRule {
 
     private static final Rule RULE = Rule.ZONES;
 
-    private final Round round;
+    private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
     private final Targets targets;
 
-    ZoneRule(Round round, Targets targets) {
-        this.round = round;
-        this.nodes = round.nodes;
-        this.shards = round.shards;
+    ZoneRule(PlanningPass planning, Targets targets) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
         this.targets = targets;
     }
 
@@ -25,7 +25,7 @@ final class ZoneRule {
             return;
         }
         for (int s = 0; s < shards.size; s++) {
-            if (shards.replicaCount(s) == round.settings.replicationFactor()) {
+            if (shards.replicaCount(s) == planning.settings.replicationFactor()) {
                 spread(s);
             }
         }
@@ -33,11 +33,11 @@ final class ZoneRule {
 
     private void spread(int shard) {
         int from = crowded(shard);
-        if (from == NodeTable.UNKNOWN || !round.isFree(shard)) {
+        if (from == NodeTable.UNKNOWN || !planning.isFree(shard)) {
             return;
         }
-        if (!round.isWhole(shard)) {
-            round.leave(
+        if (!planning.isHealthy(shard)) {
+            planning.recordNotDone(
                     RULE,
                     shard,
                     "the shard's replicas are spread unevenly over the zones, but a replica does not answer");
@@ -49,11 +49,11 @@ final class ZoneRule {
         }
         String refusal = targets.choose(shard, from);
         if (refusal != null) {
-            round.leave(RULE, shard, refusal);
+            planning.recordNotDone(RULE, shard, refusal);
             return;
         }
         int to = targets.chosen();
-        round.add(
+        planning.add(
                 RULE,
                 new Operation.MoveReplica(
                         shards.state(shard).id(), shards.state(shard).epoch(), nodes.name(from), nodes.name(to)),

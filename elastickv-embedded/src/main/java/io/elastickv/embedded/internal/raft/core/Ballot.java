@@ -9,8 +9,8 @@ import java.util.List;
  * <p>A candidate always needs a majority, so that each term has at most one leader. Raft also relies on that majority
  * to prove that the new leader has every committed entry: at least one of the voters has acknowledged the entry, still
  * stores it, and rejects every candidate that lacks it (Ongaro, 3.6.3). This argument fails for a voter that may have
- * lost the tail of its log (see {@link LostMemory}). Such a voter proves nothing about the terms whose entries it may
- * have lost, and it votes only if its operator has accepted data loss. For each of the affected terms, one of two
+ * lost the tail of its log (see {@link LogLossRecovery}). Such a voter proves nothing about the terms whose entries it
+ * may have lost, and it votes only if its operator has accepted data loss. For each of the affected terms, one of two
  * conditions must therefore hold:
  *
  * <ul>

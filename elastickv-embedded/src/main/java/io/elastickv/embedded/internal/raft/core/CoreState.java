@@ -42,8 +42,8 @@ final class CoreState {
     long appliedIndex;
     /** The highest term whose hard state is durable. */
     long durableTerm;
-    /** Describes the acknowledged entries that this member may have lost. {@link LostMemory} recovers them. */
-    MemoryLoss loss;
+    /** Describes the acknowledged entries that this member may have lost. {@link LogLossRecovery} recovers them. */
+    LogLoss loss;
 
     CoreState(
             RaftConfig config,
@@ -155,7 +155,7 @@ final class CoreState {
 
     /** Records that this member has recovered all relevant entries that it acknowledged before its log loss. */
     void markRecovered() {
-        loss = new MemoryLoss(0, loss.accepted());
+        loss = new LogLoss(0, loss.accepted());
     }
 
     /** Returns whether the group is still in the state in which a split created it, as far as this member knows. */

@@ -27,11 +27,12 @@ final class Elections {
     private final Follower follower;
     private final Leader leader;
     private final SnapshotNeed snapshotNeed;
-    private final LostMemory lostMemory;
+    private final LogLossRecovery lostMemory;
     /** The number of election timeouts that have expired since this member last knew a leader. */
     private int quietTimeouts;
 
-    Elections(CoreState state, Follower follower, Leader leader, SnapshotNeed snapshotNeed, LostMemory lostMemory) {
+    Elections(
+            CoreState state, Follower follower, Leader leader, SnapshotNeed snapshotNeed, LogLossRecovery lostMemory) {
         s = state;
         this.follower = follower;
         this.leader = leader;
@@ -148,7 +149,7 @@ final class Elections {
      *
      * @return whether this member became the leader
      */
-    boolean leadAtBirth() {
+    boolean leadAfterSplit() {
         if (!s.isFreshlySplit() || !s.config.self().equals(s.election.votedFor()) || !mayCampaign()) {
             return false;
         }

@@ -16,7 +16,7 @@ public final class HistoryReplacedException extends IllegalStateException {
         this.upToTerm = upToTerm;
     }
 
-    /** Returns the {@link MemoryLoss#upToTerm} with which the member must restart after discarding its log. */
+    /** Returns the {@link LogLoss#upToTerm} with which the member must restart after discarding its log. */
     public long upToTerm() {
         return upToTerm;
     }

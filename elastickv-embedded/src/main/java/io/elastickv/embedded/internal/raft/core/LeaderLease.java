@@ -34,7 +34,7 @@ final class LeaderLease {
     }
 
     void release() {
-        released |= rules.givesLeaseUp();
+        released |= rules.releasesLease();
     }
 
     boolean isReleased() {

@@ -21,7 +21,7 @@ final class MessageDispatch {
     private final Leader leader;
     private final Elections elections;
     private final SnapshotNeed snapshotNeed;
-    private final LostMemory lostMemory;
+    private final LogLossRecovery lostMemory;
     private final Quiescence quiescence;
 
     MessageDispatch(
@@ -30,7 +30,7 @@ final class MessageDispatch {
             Leader leader,
             Elections elections,
             SnapshotNeed snapshotNeed,
-            LostMemory lostMemory,
+            LogLossRecovery lostMemory,
             Quiescence quiescence) {
         this.s = s;
         this.follower = follower;

@@ -17,7 +17,7 @@ final class Quiescence {
     static final int RENEWAL_TIMEOUTS = 5;
 
     /** The number of election timeouts for which a follower waits for a renewal. */
-    static final int PATIENCE_TIMEOUTS = RENEWAL_TIMEOUTS + 2;
+    static final int RENEWAL_WAIT_TIMEOUTS = RENEWAL_TIMEOUTS + 2;
 
     private final CoreState s;
     private boolean allowed;
@@ -87,7 +87,7 @@ final class Quiescence {
             return false;
         }
         quiescent = true;
-        untilNanos = s.nowNanos + PATIENCE_TIMEOUTS * s.config.electionTimeoutNanos();
+        untilNanos = s.nowNanos + RENEWAL_WAIT_TIMEOUTS * s.config.electionTimeoutNanos();
         return true;
     }
 

@@ -50,7 +50,7 @@ public final class RaftCore {
     private final Follower follower;
     private final Leader leader;
     private final SnapshotNeed snapshotNeed;
-    private final LostMemory lostMemory;
+    private final LogLossRecovery lostMemory;
     private final Elections elections;
     private final Quiescence quiescence;
     private final MessageDispatch messages;
@@ -88,7 +88,7 @@ public final class RaftCore {
         follower = new Follower(s);
         leader = new Leader(s);
         snapshotNeed = new SnapshotNeed(s, follower);
-        lostMemory = new LostMemory(s, follower, random.nextLong());
+        lostMemory = new LogLossRecovery(s, follower, random.nextLong());
         elections = new Elections(s, follower, leader, snapshotNeed, lostMemory);
         quiescence = new Quiescence(s);
         messages = new MessageDispatch(s, follower, leader, elections, snapshotNeed, lostMemory, quiescence);
@@ -227,9 +227,9 @@ public final class RaftCore {
      *
      * @return true on success, or false if the term was assigned to another member or has ended
      */
-    public boolean leadAtBirth() {
+    public boolean leadAfterSplit() {
         s.checkUsable();
-        return elections.leadAtBirth();
+        return elections.leadAfterSplit();
     }
 
     /**
@@ -237,7 +237,7 @@ public final class RaftCore {
      * earlier messages to this member were dropped. This method has no effect if the first term has ended or a leader
      * is already known.
      */
-    public void greetAtBirth() {
+    public void announceAfterSplit() {
         s.checkUsable();
         String first = s.election.votedFor();
         if (first != null && !first.equals(s.config.self()) && s.isFreshlySplit()) {

@@ -29,7 +29,7 @@ public sealed interface RaftMessage {
      * @param term the voter's own term
      * @param campaignTerm the term in the request
      * @param granted whether the voter would vote for the candidate
-     * @param forgottenUpToTerm the voter's {@link MemoryLoss#upToTerm}, if the pre-vote is granted
+     * @param forgottenUpToTerm the voter's {@link LogLoss#upToTerm}, if the pre-vote is granted
      */
     record PreVoteResponse(long term, long campaignTerm, boolean granted, long forgottenUpToTerm)
             implements RaftMessage {
@@ -57,7 +57,7 @@ public sealed interface RaftMessage {
      *
      * @param term the voter's term
      * @param granted whether the voter voted for the candidate in that term
-     * @param forgottenUpToTerm the voter's {@link MemoryLoss#upToTerm}, if the vote is granted
+     * @param forgottenUpToTerm the voter's {@link LogLoss#upToTerm}, if the vote is granted
      */
     record VoteResponse(long term, boolean granted, long forgottenUpToTerm) implements RaftMessage {
 

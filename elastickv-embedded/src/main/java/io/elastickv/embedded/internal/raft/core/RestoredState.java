@@ -21,7 +21,7 @@ import java.util.List;
  * @param configuration the configuration as of {@code firstIndex - 1}, or {@link Configuration#EMPTY} if it is unknown
  * @param configurationEntries all entries of kind {@link EntryKind#CONFIGURATION} in the log, in ascending order
  * @param memoryLoss describes the acknowledged entries that may be missing from the tail of the log; see
- *     {@link LostMemory}. The term and the vote are never missing.
+ *     {@link LogLossRecovery}. The term and the vote are never missing.
  */
 public record RestoredState(
         HardState hardState,
@@ -33,7 +33,7 @@ public record RestoredState(
         List<LogEntry> cachedTail,
         Configuration configuration,
         List<LogEntry> configurationEntries,
-        MemoryLoss memoryLoss) {
+        LogLoss memoryLoss) {
 
     /** Copies the lists and checks that the values describe a valid log. */
     public RestoredState {
@@ -85,7 +85,7 @@ public record RestoredState(
                 cachedTail,
                 configuration,
                 configurationEntries,
-                memoryLost ? new MemoryLoss(Math.max(1, hardState.term()), false) : MemoryLoss.NONE);
+                memoryLost ? new LogLoss(Math.max(1, hardState.term()), false) : LogLoss.NONE);
     }
 
     /** Returns whether entries that this member has acknowledged may be missing. */

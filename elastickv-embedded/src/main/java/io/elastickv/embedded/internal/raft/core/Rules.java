@@ -59,7 +59,7 @@ class Rules {
     /**
      * Returns whether a leader releases its leader lease when it instructs another member to campaign (Ongaro, 6.4.1).
      */
-    boolean givesLeaseUp() {
+    boolean releasesLease() {
         return true;
     }
 

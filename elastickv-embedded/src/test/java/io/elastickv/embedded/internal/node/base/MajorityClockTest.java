@@ -22,8 +22,8 @@ class MajorityClockTest {
 
     @Test
     void oneWrongClockOfThreeIsIgnored() {
-        clock.heard("n2", NOW + 5);
-        clock.heard("n3", NOW - 5);
+        clock.recordTime("n2", NOW + 5);
+        clock.recordTime("n3", NOW - 5);
         assertThat(clock.getAsLong()).isEqualTo(NOW);
         own.set(NOW + HOUR);
         assertThat(clock.getAsLong()).isEqualTo(NOW + 5);
@@ -31,16 +31,16 @@ class MajorityClockTest {
         assertThat(clock.getAsLong()).isEqualTo(NOW - 5);
 
         own.set(NOW);
-        clock.heard("n3", NOW + HOUR);
+        clock.recordTime("n3", NOW + HOUR);
         assertThat(clock.getAsLong()).isEqualTo(NOW);
-        clock.heard("n3", NOW - HOUR);
+        clock.recordTime("n3", NOW - HOUR);
         assertThat(clock.getAsLong()).isEqualTo(NOW);
     }
 
     @Test
     void timeAdvancesWhileTheLocalClockIsWrong() {
-        clock.heard("n2", NOW);
-        clock.heard("n3", NOW);
+        clock.recordTime("n2", NOW);
+        clock.recordTime("n3", NOW);
         own.set(NOW + HOUR);
         steady.addAndGet(250);
         assertThat(clock.getAsLong()).isEqualTo(NOW + 250);
@@ -48,17 +48,17 @@ class MajorityClockTest {
 
     @Test
     void ordinaryDifferencesAreLeftAlone() {
-        clock.heard("n2", NOW - 900);
-        clock.heard("n3", NOW - 800);
+        clock.recordTime("n2", NOW - 900);
+        clock.recordTime("n3", NOW - 800);
         assertThat(clock.getAsLong()).isEqualTo(NOW);
     }
 
     /** With two clocks, neither is known to be right. Using the earlier time avoids expiring keys too soon. */
     @Test
     void ofTwoClocksTheEarlierOneCounts() {
-        clock.heard("n2", NOW + HOUR);
+        clock.recordTime("n2", NOW + HOUR);
         assertThat(clock.getAsLong()).isEqualTo(NOW);
-        clock.heard("n2", NOW - HOUR);
+        clock.recordTime("n2", NOW - HOUR);
         assertThat(clock.getAsLong()).isEqualTo(NOW - HOUR);
         clock.lost("n2");
         assertThat(clock.getAsLong()).isEqualTo(NOW);
@@ -66,10 +66,10 @@ class MajorityClockTest {
 
     @Test
     void twoWrongClocksOfFiveAreIgnored() {
-        clock.heard("n2", NOW + HOUR);
-        clock.heard("n3", NOW + 1);
-        clock.heard("n4", NOW + 2);
-        clock.heard("n5", NOW + 3);
+        clock.recordTime("n2", NOW + HOUR);
+        clock.recordTime("n3", NOW + 1);
+        clock.recordTime("n4", NOW + 2);
+        clock.recordTime("n5", NOW + 3);
         own.set(NOW + 2 * HOUR);
         assertThat(clock.getAsLong()).isEqualTo(NOW + 3);
     }

@@ -37,18 +37,18 @@ class PeersTest {
                         new Member("n3", "h", 3, "cccccccc")),
                 2,
                 3));
-        assertThat(peers.unheard(7)).containsExactly("n2", "n3");
+        assertThat(peers.withoutCurrentStatus(7)).containsExactly("n2", "n3");
         peers.reachable("n2", true);
         peers.reachable("n3", true);
-        assertThat(peers.unheard(7)).containsExactly("n2", "n3");
-        peers.heard("n2", status("bbbbbbbb", 7));
-        peers.heard("n3", status("cccccccc", 8));
-        assertThat(peers.unheard(7)).containsExactly("n3");
-        assertThat(peers.unheard(8)).isEmpty();
+        assertThat(peers.withoutCurrentStatus(7)).containsExactly("n2", "n3");
+        peers.recordStatus("n2", status("bbbbbbbb", 7));
+        peers.recordStatus("n3", status("cccccccc", 8));
+        assertThat(peers.withoutCurrentStatus(7)).containsExactly("n3");
+        assertThat(peers.withoutCurrentStatus(8)).isEmpty();
 
         peers.reachable("n2", false);
         peers.reachable("n2", true);
-        assertThat(peers.unheard(8))
+        assertThat(peers.withoutCurrentStatus(8))
                 .as("what it said before it was away may be out of date")
                 .containsExactly("n2");
     }
@@ -57,7 +57,7 @@ class PeersTest {
     @Test
     void nothingIsKeptOfClientsThatHaveGone() {
         peers.reachable("early", true);
-        peers.heard("early", status("", 0));
+        peers.recordStatus("early", status("", 0));
         peers.reachable("early", false);
         peers.layout(new ClusterLayout(
                 List.of(new Member("n1", "h", 1, "aaaaaaaa"), new Member("n2", "h", 2, "bbbbbbbb")), 2, 3));
@@ -65,7 +65,7 @@ class PeersTest {
         peers.reachable("n2", false);
         for (int i = 0; i < 10; i++) {
             peers.reachable("client" + i, true);
-            peers.heard("client" + i, status("", 0));
+            peers.recordStatus("client" + i, status("", 0));
             peers.reachable("client" + i, false);
         }
         assertThat(peers.remembered()).containsExactly("n1", "n2");

@@ -88,10 +88,10 @@ class CheckpointerTest {
         assertThat(pauses()).as("while another one waits for its turn").isEqualTo(3);
         assertThat(writes).as("one at a time").isEmpty();
         first.run();
-        Awaitility.await().until(() -> checkpointer.attendsTo(0) != checkpointer.attendsTo(1));
+        Awaitility.await().until(() -> checkpointer.isPending(0) != checkpointer.isPending(1));
         checkpointer.poll();
         started().run();
-        Awaitility.await().until(() -> !checkpointer.attendsTo(0) && !checkpointer.attendsTo(1));
+        Awaitility.await().until(() -> !checkpointer.isPending(0) && !checkpointer.isPending(1));
     }
 
     @Test
@@ -104,7 +104,7 @@ class CheckpointerTest {
         checkpointer.poll();
         assertThat(pauses()).as("of the one that is being written").isZero();
         write.run();
-        Awaitility.await().until(() -> !checkpointer.attendsTo(0));
+        Awaitility.await().until(() -> !checkpointer.isPending(0));
         checkpointer.poll();
         assertThat(pauses()).as("of the next one").isEqualTo(3);
         assertThat(writes).as("it was not asked for twice").isEmpty();
@@ -118,7 +118,7 @@ class CheckpointerTest {
         checkpointer.poll();
         assertThat(pauses()).isZero();
         started().run();
-        Awaitility.await().until(() -> !checkpointer.attendsTo(1));
-        assertThat(checkpointer.attendsTo(0)).isTrue();
+        Awaitility.await().until(() -> !checkpointer.isPending(1));
+        assertThat(checkpointer.isPending(0)).isTrue();
     }
 }

@@ -218,7 +218,7 @@ class SnapshotTransferTest {
         leader.fill(100, 6);
         leader.checkpoint();
         End end = new End();
-        assertThat(leader.checkpoints.leasedIndex()).isEqualTo(Long.MAX_VALUE);
+        assertThat(leader.checkpoints.pinnedIndex()).isEqualTo(Long.MAX_VALUE);
         int[] reads = {0};
         fixture.onRead = () -> {
             if (++reads[0] == 2) {
@@ -226,17 +226,17 @@ class SnapshotTransferTest {
                     leader.put("other", new byte[] {1});
                     leader.checkpoint();
                 }
-                assertThat(leader.checkpoints.leasedIndex()).isEqualTo(100);
+                assertThat(leader.checkpoints.pinnedIndex()).isEqualTo(100);
             }
         };
         follower.checkpoints.fetch("leader", 1, end);
         fixture.run(SECOND);
         assertThat(end.incoming.snapshot().index()).isEqualTo(100);
         end.incoming.close();
-        assertThat(leader.checkpoints.leasedIndex()).isEqualTo(100);
+        assertThat(leader.checkpoints.pinnedIndex()).isEqualTo(100);
         fixture.nanos += 60 * SECOND;
         leader.server.expireLeases();
-        assertThat(leader.checkpoints.leasedIndex()).isEqualTo(Long.MAX_VALUE);
+        assertThat(leader.checkpoints.pinnedIndex()).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
@@ -255,10 +255,10 @@ class SnapshotTransferTest {
         };
         fixture.run(SECOND);
         assertThat(end.failure).isNotNull();
-        assertThat(leader.checkpoints.leasedIndex()).isEqualTo(300);
+        assertThat(leader.checkpoints.pinnedIndex()).isEqualTo(300);
         fixture.nanos += 31 * SECOND;
         leader.server.expireLeases();
-        assertThat(leader.checkpoints.leasedIndex()).isEqualTo(Long.MAX_VALUE);
+        assertThat(leader.checkpoints.pinnedIndex()).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test

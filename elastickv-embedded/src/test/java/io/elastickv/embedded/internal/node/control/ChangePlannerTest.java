@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.internal.node.control.ChangePlanner.Answer;
 import io.elastickv.embedded.internal.node.control.ChangePlanner.Change;
+import io.elastickv.embedded.internal.node.control.ChangePlanner.LeaderView;
 import io.elastickv.embedded.internal.node.control.ChangePlanner.Make;
 import io.elastickv.embedded.internal.node.control.ChangePlanner.Rest;
-import io.elastickv.embedded.internal.node.control.ChangePlanner.Sight;
 import io.elastickv.embedded.internal.node.control.ChangePlanner.Step;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
@@ -39,7 +39,7 @@ class ChangePlannerTest {
         return new Configuration(0, List.of("n1@a", "n2@b", "n3@c"), List.of());
     }
 
-    private Sight sight(Configuration configuration) {
+    private LeaderView sight(Configuration configuration) {
         Map<String, PeerProgress> progress = new HashMap<>();
         Set<String> heard = new HashSet<>(configuration.members());
         heard.removeAll(silent);
@@ -59,7 +59,7 @@ class ChangePlannerTest {
                             0,
                             0));
         }
-        return new Sight(configuration, committed, directories, reachable, progress, heard);
+        return new LeaderView(configuration, committed, directories, reachable, progress, heard);
     }
 
     private Step repair(Configuration configuration) {

@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol.Change;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol.Made;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol.Make;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.nio.ByteBuffer;
@@ -29,7 +29,7 @@ class ReplicaProtocolTest {
             3,
             "abcd",
             new ReplicaKey("abcd", 5),
-            new ShardBirth(3, 1, 7, List.of(new SlotRange(5, 9)), new Configuration(2, List.of("n@a"), List.of())),
+            new SplitOrigin(3, 1, 7, List.of(new SlotRange(5, 9)), new Configuration(2, List.of("n@a"), List.of())),
             new Configuration(4, List.of("n@a"), List.of()));
     private static final Made MADE = new Made(true, "abcd.5");
     private static final Change CHANGE = new Change(3, true, "n4");

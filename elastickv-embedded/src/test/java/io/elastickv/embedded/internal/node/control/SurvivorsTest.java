@@ -35,8 +35,8 @@ class SurvivorsTest {
             byte[] cut = Arrays.copyOf(bytes, length);
             assertThatIllegalArgumentException().isThrownBy(() -> Survivors.decode(cut));
         }
-        assertThat(Survivors.GoOn.decode(java.nio.ByteBuffer.wrap(new Survivors.GoOn(5, 7).encode())))
-                .isEqualTo(new Survivors.GoOn(5, 7));
+        assertThat(Survivors.ContinueAlone.decode(java.nio.ByteBuffer.wrap(new Survivors.ContinueAlone(5, 7).encode())))
+                .isEqualTo(new Survivors.ContinueAlone(5, 7));
     }
 
     @Test

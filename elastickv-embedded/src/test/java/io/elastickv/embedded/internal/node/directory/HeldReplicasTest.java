@@ -25,11 +25,11 @@ class HeldReplicasTest {
             4,
             3);
 
-    private static final ShardBirth SPLIT_OFF =
-            new ShardBirth(17, 3, 2, List.of(new SlotRange(14000, 16383)), Configuration.of(List.of("n1@11111111")));
+    private static final SplitOrigin SPLIT_OFF =
+            new SplitOrigin(17, 3, 2, List.of(new SlotRange(14000, 16383)), Configuration.of(List.of("n1@11111111")));
 
     private static HeldReplicas start() {
-        return HeldReplicas.atTheStart(LAYOUT, "n1", "11111111aa");
+        return HeldReplicas.initial(LAYOUT, "n1", "11111111aa");
     }
 
     private static List<String> lines(String text) {
@@ -55,7 +55,7 @@ class HeldReplicasTest {
                         removed=2 6
                         """.formatted(LAYOUT.clusterIdText())));
         assertThat(HeldReplicas.ofLines(lines(changed.toText()))).isEqualTo(changed);
-        assertThat(changed.without(17, 1).births()).isEmpty();
+        assertThat(changed.without(17, 1).splitOrigins()).isEmpty();
     }
 
     @Test
@@ -63,7 +63,7 @@ class HeldReplicasTest {
         List<String> lines = List.of("cluster=c", "node=11111111aa", "replica=0 11111111", "removed=2 6");
         HeldReplicas read = HeldReplicas.ofLines(lines);
         assertThat(read.held()).containsExactly(Map.entry(0, ReplicaKey.initial("11111111aa")));
-        assertThat(read.births()).isEmpty();
+        assertThat(read.splitOrigins()).isEmpty();
     }
 
     @Test
@@ -71,7 +71,7 @@ class HeldReplicasTest {
         assertThat(start().held().keySet()).containsExactly(0, 2, 3, Catalog.GROUP);
         assertThat(start().key(2)).isEqualTo(ReplicaKey.initial("11111111aa"));
         assertThat(start().key(1)).isNull();
-        assertThat(HeldReplicas.atTheStart(LAYOUT.succeeded("n1", "55555555aa", 1), "n1", "55555555aa")
+        assertThat(HeldReplicas.initial(LAYOUT.succeeded("n1", "55555555aa", 1), "n1", "55555555aa")
                         .held())
                 .isEmpty();
     }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.placement.catalog.Member;
-import io.elastickv.embedded.internal.placement.catalog.Succession;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
@@ -35,22 +35,22 @@ class IdentitiesTest {
     @Test
     void anEmptyDirectoryTakesThePlaceOfTheLostOne() {
         identities.formed(LAYOUT);
-        assertThat(identities.recognise(hello("n2", "dddddddd", 2, null), false))
+        assertThat(identities.acceptReplacement(hello("n2", "dddddddd", 2, null), false))
                 .isTrue();
         assertThat(identities.nodeIdOf("n2")).isEqualTo("dddddddd");
         assertThat(identities.isReplaced("n2", "bbbbbbbb")).isTrue();
         assertThat(identities.isReplaced("n2", "dddddddd")).isFalse();
         assertThat(kept)
                 .singleElement()
-                .satisfies(layout ->
-                        assertThat(layout.successions()).containsExactly(new Succession("n2", 1000, "dddddddd")));
-        assertThat(identities.recognise(hello("n2", "dddddddd", 2, null), false))
+                .satisfies(layout -> assertThat(layout.replacements())
+                        .containsExactly(new DirectoryReplacement("n2", 1000, "dddddddd")));
+        assertThat(identities.acceptReplacement(hello("n2", "dddddddd", 2, null), false))
                 .as("known by now")
                 .isFalse();
-        assertThat(identities.recognise(hello("n2", "bbbbbbbb", 2, null), false))
+        assertThat(identities.acceptReplacement(hello("n2", "bbbbbbbb", 2, null), false))
                 .as("the lost one does not come back by it")
                 .isFalse();
-        assertThat(identities.recognise(hello("n2", "eeeeeeee", 2, null), false))
+        assertThat(identities.acceptReplacement(hello("n2", "eeeeeeee", 2, null), false))
                 .isTrue();
         assertThat(identities.isReplaced("n2", "dddddddd")).isTrue();
         assertThat(refused).isEmpty();
@@ -58,25 +58,25 @@ class IdentitiesTest {
 
     @Test
     void whoeverIsNoMemberWithoutItsDirectoryIsNotTakenForOne() {
-        assertThat(identities.recognise(hello("n2", "dddddddd", 2, null), false))
+        assertThat(identities.acceptReplacement(hello("n2", "dddddddd", 2, null), false))
                 .as("before the cluster has formed")
                 .isFalse();
         identities.formed(LAYOUT);
-        assertThat(identities.recognise(hello("n2", "dddddddd", 2, null), true))
+        assertThat(identities.acceptReplacement(hello("n2", "dddddddd", 2, null), true))
                 .as("the former is alive")
                 .isFalse();
-        assertThat(identities.recognise(hello("n2", "dddddddd", 9, null), false))
+        assertThat(identities.acceptReplacement(hello("n2", "dddddddd", 9, null), false))
                 .as("from elsewhere")
                 .isFalse();
-        assertThat(identities.recognise(hello("n9", "dddddddd", 2, null), false))
+        assertThat(identities.acceptReplacement(hello("n9", "dddddddd", 2, null), false))
                 .isFalse();
-        assertThat(identities.recognise(hello("n2", "dddddddd", 2, LAYOUT), false))
+        assertThat(identities.acceptReplacement(hello("n2", "dddddddd", 2, LAYOUT), false))
                 .as("it has a layout, so its directory is not empty")
                 .isFalse();
-        assertThat(identities.recognise(
+        assertThat(identities.acceptReplacement(
                         new Hello("n2", "", true, new PeerAddress("h", 2), 2, 3, List.of(), null), false))
                 .isFalse();
-        assertThat(identities.recognise(hello("n2", "bbbbbbbbff", 2, null), false))
+        assertThat(identities.acceptReplacement(hello("n2", "bbbbbbbbff", 2, null), false))
                 .as("its replicas could not be told from the lost ones")
                 .isFalse();
         assertThat(kept).isEmpty();
@@ -85,13 +85,13 @@ class IdentitiesTest {
     @Test
     void whoeverHearsThatItWasReplacedStops() {
         identities.formed(LAYOUT);
-        assertThat(identities.heard(List.of())).isFalse();
-        assertThat(identities.heard(List.of(new Succession("n3", 5, "ffffffff"))))
+        assertThat(identities.mergeReplacements(List.of())).isFalse();
+        assertThat(identities.mergeReplacements(List.of(new DirectoryReplacement("n3", 5, "ffffffff"))))
                 .isTrue();
-        assertThat(identities.heard(List.of(new Succession("n3", 5, "ffffffff"))))
+        assertThat(identities.mergeReplacements(List.of(new DirectoryReplacement("n3", 5, "ffffffff"))))
                 .isFalse();
         assertThat(refused).isEmpty();
-        assertThat(identities.heard(List.of(new Succession("n1", 5, "gggggggg"))))
+        assertThat(identities.mergeReplacements(List.of(new DirectoryReplacement("n1", 5, "gggggggg"))))
                 .isTrue();
         assertThat(refused)
                 .singleElement()
@@ -111,7 +111,7 @@ class IdentitiesTest {
                 () -> 1000,
                 refused::add);
         failing.formed(LAYOUT);
-        assertThatThrownBy(() -> failing.recognise(hello("n2", "dddddddd", 2, null), false))
+        assertThatThrownBy(() -> failing.acceptReplacement(hello("n2", "dddddddd", 2, null), false))
                 .hasMessage("disk full");
         assertThat(failing.nodeIdOf("n2")).isEqualTo("bbbbbbbb");
     }
@@ -119,12 +119,12 @@ class IdentitiesTest {
     @Test
     void aShardOfWhichTooManyReplicasAreLostIsInTrouble() {
         identities.formed(LAYOUT);
-        Configuration formed = ShardBirth.initial(LAYOUT, LAYOUT.placements().get(0));
+        Configuration formed = SplitOrigin.initial(LAYOUT, LAYOUT.placements().get(0));
         assertThat(formed.voters()).containsExactly("n1@aaaaaaaa", "n2@bbbbbbbb", "n3@cccccccc");
         assertThat(ShardMembers.trouble(formed, identities, Set.of())).isNull();
-        identities.recognise(hello("n2", "dddddddd", 2, null), false);
+        identities.acceptReplacement(hello("n2", "dddddddd", 2, null), false);
         assertThat(ShardMembers.trouble(formed, identities, Set.of())).isNull();
-        identities.recognise(hello("n3", "eeeeeeee", 3, null), false);
+        identities.acceptReplacement(hello("n3", "eeeeeeee", 3, null), false);
         assertThat(ShardMembers.trouble(formed, identities, Set.of()))
                 .startsWith("no majority of its replicas remembers it: nodes [n2, n3]");
         assertThat(ShardMembers.trouble(

@@ -205,7 +205,7 @@ class NodeDirectoryTest {
         try (NodeDirectory directory = open()) {
             ClusterLayout layout = layout(directory.nodeId());
             assertThat(directory.replicas(layout)).isNull();
-            HeldReplicas replicas = HeldReplicas.atTheStart(layout, "n1", directory.nodeId());
+            HeldReplicas replicas = HeldReplicas.initial(layout, "n1", directory.nodeId());
             assertThat(replicas.held()).hasSize(8 + 1); // Includes the catalog's replica.
             directory.saveReplicas(replicas.without(3, 5));
             assertThat(directory.replicas(layout)).isEqualTo(replicas.without(3, 5));
@@ -216,8 +216,8 @@ class NodeDirectoryTest {
     void replicasOfAnotherDirectoryOrClusterAreRefused() throws IOException {
         try (NodeDirectory directory = open()) {
             ClusterLayout layout = layout(directory.nodeId());
-            HeldReplicas replicas = HeldReplicas.atTheStart(layout, "n1", directory.nodeId());
-            directory.saveReplicas(HeldReplicas.atTheStart(layout("abc"), "n1", "abc"));
+            HeldReplicas replicas = HeldReplicas.initial(layout, "n1", directory.nodeId());
+            directory.saveReplicas(HeldReplicas.initial(layout("abc"), "n1", "abc"));
             assertThatIllegalStateException()
                     .isThrownBy(() -> directory.replicas(layout))
                     .withMessageContaining("belongs to directory abc");
@@ -238,7 +238,7 @@ class NodeDirectoryTest {
     @Test
     void replicasWithoutTheirLogAreRefused() throws IOException {
         try (NodeDirectory directory = open()) {
-            directory.saveReplicas(HeldReplicas.atTheStart(layout(directory.nodeId()), "n1", directory.nodeId()));
+            directory.saveReplicas(HeldReplicas.initial(layout(directory.nodeId()), "n1", directory.nodeId()));
         }
         assertRefused("write-ahead log in " + directory().resolve("wal") + " is gone");
         Files.createDirectory(directory().resolve("wal"));

@@ -7,8 +7,8 @@ import ch.qos.logback.classic.Logger;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.placement.catalog.Member;
-import io.elastickv.embedded.internal.placement.catalog.Succession;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -389,16 +389,16 @@ class FormationSimulationTest {
             if (!ended) {
                 RunningNode other = world.running[world.random.nextInt(world.running.length)];
                 if (other != null) {
-                    List<Succession> told = identities.layout().successions();
+                    List<DirectoryReplacement> told = identities.layout().replacements();
                     world.later(world.delay(), () -> other.hear(told));
                 }
                 world.later(GOSSIP_MILLIS, this::gossip);
             }
         }
 
-        private void hear(List<Succession> successions) {
+        private void hear(List<DirectoryReplacement> successions) {
             if (!ended) {
-                identities.heard(successions);
+                identities.mergeReplacements(successions);
             }
         }
 
@@ -410,7 +410,7 @@ class FormationSimulationTest {
         @Override
         public void greet(Hello hello, Runnable then) {
             if (open) {
-                identities.recognise(hello, false);
+                identities.acceptReplacement(hello, false);
             }
             then.run();
         }

@@ -33,7 +33,7 @@ class LeaderTrackerTest {
     private static final int SHARD = 4;
 
     private final Peers peers = new Peers(SELF, () -> 1000);
-    private final List<ShardInfo.State> told = new ArrayList<>();
+    private final List<ShardInfo.State> requestedOrigin = new ArrayList<>();
     private final EventLoop loop = new EventLoop("loop", null, () -> 1000, new NoNetwork());
     private ShardRoute route;
     private LeaderTracker leaders;
@@ -51,13 +51,13 @@ class LeaderTrackerTest {
         EventDispatcher events = new EventDispatcher(Runnable::run);
         events.add(event -> {
             if (event instanceof ClusterEvent.ShardStateChanged changed) {
-                told.add(changed.state());
+                requestedOrigin.add(changed.state());
             }
         });
         leaders = new LeaderTracker(SELF, router, peers, Map.of(), events, (group, configuration) -> {}, () -> {});
         leaders.leaderChanged(SHARD, 3, "n2");
         peers.reachable("n2", true);
-        told.clear();
+        requestedOrigin.clear();
     }
 
     @AfterEach
@@ -68,27 +68,27 @@ class LeaderTrackerTest {
     /** The replica may have missed elections before it was removed, and nothing would ever correct its last report. */
     @Test
     void aLeaderThatOnlyTheReplicaKnewOfIsForgottenWithIt() {
-        peers.heard("n2", status(new NodeStatus.Shard(3, false, null)));
+        peers.recordStatus("n2", status(new NodeStatus.Shard(3, false, null)));
         leaders.replicaGone(SHARD);
         assertThat(route.leader()).isNull();
-        assertThat(told).containsExactly(ShardInfo.State.NO_LEADER);
+        assertThat(requestedOrigin).containsExactly(ShardInfo.State.NO_LEADER);
     }
 
     @Test
     void aLeaderThatItsOwnStatusConfirmsIsKept() {
-        peers.heard("n2", status(new NodeStatus.Shard(3, true, null)));
+        peers.recordStatus("n2", status(new NodeStatus.Shard(3, true, null)));
         leaders.replicaGone(SHARD);
         assertThat(route.leader()).isEqualTo("n2");
-        assertThat(told).isEmpty();
+        assertThat(requestedOrigin).isEmpty();
     }
 
     @Test
     void listenersHearOfShardsThatFailButNeverOfTheCatalog() {
         leaders.failed(SHARD, "the replica failed", new IllegalStateException());
-        assertThat(told).containsExactly(ShardInfo.State.FAILED);
+        assertThat(requestedOrigin).containsExactly(ShardInfo.State.FAILED);
         leaders.failed(Catalog.GROUP, "the replica failed", new IllegalStateException());
         leaders.announce(Catalog.GROUP, 3, "n2");
-        assertThat(told).hasSize(1);
+        assertThat(requestedOrigin).hasSize(1);
     }
 
     private static NodeStatus status(NodeStatus.Shard shard) {

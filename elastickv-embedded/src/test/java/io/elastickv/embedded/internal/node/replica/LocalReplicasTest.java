@@ -15,7 +15,7 @@ import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.directory.ReplicaRecords;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
@@ -148,9 +148,9 @@ final class LocalReplicasTest {
      * yet.
      */
     private void hold() {
-        HeldReplicas held = HeldReplicas.atTheStart(layout, SELF, directory.nodeId())
+        HeldReplicas held = HeldReplicas.initial(layout, SELF, directory.nodeId())
                 .with(
-                        new ShardBirth(CHILD, PARENT, 2, List.of(new SlotRange(BORDER, 16_383)), alone),
+                        new SplitOrigin(CHILD, PARENT, 2, List.of(new SlotRange(BORDER, 16_383)), alone),
                         ReplicaKey.initial(directory.nodeId()));
         directory.saveReplicas(held);
         write(batch -> batch.add(CHILD, new HardState(3, null))
@@ -205,7 +205,7 @@ final class LocalReplicasTest {
      */
     @Test
     void theLogHasASplitBeforeItIsToldThatTheSplitIsCommitted() {
-        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId()));
         byte[] other = CommandCodec.encode(Envelope.of(new Command.AdvanceTime(1)));
         write(batch -> batch.add(PARENT, new HardState(1, null))
                 .add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, other))
@@ -238,7 +238,7 @@ final class LocalReplicasTest {
     /** Once the child has a checkpoint, the parent's log may be truncated and then cannot recreate the child. */
     @Test
     void aChildThatTheReplayCreatesIsSavedInTheReplicaList() {
-        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId()));
         write(batch -> batch.add(PARENT, new HardState(1, null))
                 .add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, split()))
                 .addCommit(PARENT, 1));
@@ -254,7 +254,7 @@ final class LocalReplicasTest {
      */
     @Test
     void savingAChildInTheReplicaListIsRetriedAfterADiskError() {
-        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId()));
         write(batch ->
                 batch.add(PARENT, new HardState(1, null)).add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, split())));
         recovered = replicas.recover(layout, true);
@@ -262,11 +262,11 @@ final class LocalReplicasTest {
         loop.start();
         replicas.start(host(PARENT), group -> group.leadership().campaign());
         Awaitility.await("the child").until(() -> hosts.containsKey(CHILD));
-        replicas.lookAfterSplits();
+        replicas.checkChildren();
         assertThat(splitOffs.unsafe()).isEmpty();
 
         savesThatFit = 1;
-        replicas.lookAfterSplits();
+        replicas.checkChildren();
         assertThat(Objects.requireNonNull(directory.replicas(layout)).key(CHILD))
                 .isNotNull();
         assertThat(splitOffs.unsafe()).extracting(SplitOffs.Handed::shard).containsExactly(CHILD);
@@ -290,14 +290,14 @@ final class LocalReplicasTest {
     /** A leader requested the replica but failed before it could add the replica to the group. */
     @Test
     void aReplicaThatIsNeverAddedIsRemovedAndMayBeCreatedAgain() {
-        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId()));
         recovered = replicas.recover(layout, true);
         members.learn(CHILD, new Configuration(3, List.of("b@b"), List.of()));
         ReplicaKey key = ReplicaKey.added(directory.nodeId(), 4);
-        ShardBirth birth =
-                new ShardBirth(CHILD, 4, 2, List.of(new SlotRange(BORDER, 16_383)), Configuration.of(List.of("b@b")));
+        SplitOrigin origin =
+                new SplitOrigin(CHILD, 4, 2, List.of(new SlotRange(BORDER, 16_383)), Configuration.of(List.of("b@b")));
         loop.start();
-        replicas.create(CHILD, key, birth);
+        replicas.create(CHILD, key, origin);
         nanos += 9_999_999_999L;
         replicas.removeFormerMembers();
         assertThat(replicas.key(CHILD)).isEqualTo(key);
@@ -308,12 +308,12 @@ final class LocalReplicasTest {
         assertThat(hosts).doesNotContainKey(CHILD);
         Awaitility.await("its data is deleted")
                 .ignoreException(IllegalArgumentException.class)
-                .until(() -> replicas.create(CHILD, key, birth).equals(key));
+                .until(() -> replicas.create(CHILD, key, origin).equals(key));
     }
 
     @Test
     void aReplicaThatHasFailedIsOpenedAgainFromWhatItHasOnDisk() {
-        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId()));
         byte[] time = CommandCodec.encode(Envelope.of(new Command.AdvanceTime(77)));
         write(batch ->
                 batch.add(PARENT, new HardState(1, null)).add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, time)));
@@ -326,13 +326,13 @@ final class LocalReplicasTest {
         Awaitility.await().until(() -> first.group().status().failed());
         assertThat(first.metered().caughtUp()).isFalse();
 
-        replicas.reviveFailed();
+        replicas.reopenFailed();
         nanos += 999_999_999L;
-        replicas.reviveFailed();
+        replicas.reopenFailed();
         write(batch -> {});
         assertThat(hosts).containsEntry(PARENT, first);
         nanos += 1;
-        replicas.reviveFailed();
+        replicas.reopenFailed();
         Awaitility.await("another one that leads").until(() -> {
             ShardHost now = hosts.get(PARENT);
             return now != first && now.group().status().role() == Role.LEADER;
@@ -347,7 +347,7 @@ final class LocalReplicasTest {
      */
     @Test
     void aReplicaThatFailsBeforeItsFirstCheckpointIsOpenedToGetTheStateOfOthers() {
-        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId()));
         Configuration two = Configuration.of(List.of(alone.members().get(0), "b@b"));
         write(batch -> batch.add(PARENT, new HardState(1, null))
                 .add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, split(two))));
@@ -360,15 +360,15 @@ final class LocalReplicasTest {
         Awaitility.await().until(() -> first.group().status().failed());
         HardState promised = log.group(CHILD).hardState();
 
-        replicas.reviveFailed();
+        replicas.reopenFailed();
         nanos += 1_000_000_000L;
-        replicas.reviveFailed();
+        replicas.reopenFailed();
         Awaitility.await("another one").until(() -> hosts.get(CHILD) != first);
         ReplicaStatus now = hosts.get(CHILD).group().status();
         assertThat(now.failed()).isFalse();
         assertThat(now.stateLost()).as("it serves nothing and cannot lead").isTrue();
         assertThat(log.group(CHILD).hardState()).isEqualTo(promised);
-        replicas.lookAfterSplits();
+        replicas.checkChildren();
         assertThat(host(PARENT).stateMachine().unsafeChildren())
                 .as("until it has a state, the next start may still make it from the parent's log")
                 .contains(CHILD);
@@ -377,7 +377,7 @@ final class LocalReplicasTest {
     /** The parent's log is the only source of the child's state. */
     @Test
     void aReplicaWithoutOthersThatFailsBeforeItsFirstCheckpointIsMadeAgainWithItsParent() {
-        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId()));
         byte[] time = CommandCodec.encode(Envelope.of(new Command.AdvanceTime(77)));
         write(batch -> batch.add(PARENT, new HardState(1, null))
                 .add(PARENT, new LogEntry(1, 1, EntryKind.COMMAND, time))
@@ -391,9 +391,9 @@ final class LocalReplicasTest {
         loop.execute(() -> FailedGroups.fail(first.group()));
         Awaitility.await().until(() -> first.group().status().failed());
 
-        replicas.reviveFailed();
+        replicas.reopenFailed();
         nanos += 1_000_000_000L;
-        replicas.reviveFailed();
+        replicas.reopenFailed();
         Awaitility.await("another child that leads").until(() -> {
             ShardHost now = hosts.get(CHILD);
             return now != first && now.group().status().role() == Role.LEADER;
@@ -410,7 +410,7 @@ final class LocalReplicasTest {
     /** The leader that requested the replica does not request it again. */
     @Test
     void aReplicaWhoseCreationAndRollbackFailedIsRemovedLater() throws IOException {
-        directory.saveReplicas(HeldReplicas.atTheStart(layout, SELF, directory.nodeId()));
+        directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId()));
         recovered = replicas.recover(layout, true);
         members.learn(CHILD, new Configuration(3, List.of("b@b"), List.of()));
         ReplicaKey key = ReplicaKey.added(directory.nodeId(), 4);
@@ -418,9 +418,9 @@ final class LocalReplicasTest {
         Files.createDirectories(inTheWay.getParent());
         Files.createFile(inTheWay);
         savesThatFit = 1;
-        ShardBirth birth =
-                new ShardBirth(CHILD, 4, 2, List.of(new SlotRange(BORDER, 16_383)), Configuration.of(List.of("b@b")));
-        assertThatThrownBy(() -> replicas.create(CHILD, key, birth)).isInstanceOf(UncheckedIOException.class);
+        SplitOrigin origin =
+                new SplitOrigin(CHILD, 4, 2, List.of(new SlotRange(BORDER, 16_383)), Configuration.of(List.of("b@b")));
+        assertThatThrownBy(() -> replicas.create(CHILD, key, origin)).isInstanceOf(UncheckedIOException.class);
         assertThat(replicas.key(CHILD)).isEqualTo(key);
 
         savesThatFit = 1;

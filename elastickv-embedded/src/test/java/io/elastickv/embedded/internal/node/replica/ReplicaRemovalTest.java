@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
-import io.elastickv.embedded.internal.node.directory.ShardBirth;
+import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -62,7 +62,7 @@ class ReplicaRemovalTest {
         }
 
         @Override
-        public ShardStateMachine machine(ShardBirth birth) {
+        public ShardStateMachine machine(SplitOrigin origin) {
             throw new UnsupportedOperationException();
         }
 

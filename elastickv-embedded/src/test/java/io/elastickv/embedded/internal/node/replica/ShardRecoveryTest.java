@@ -16,7 +16,7 @@ import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.core.EntryKind;
 import io.elastickv.embedded.internal.raft.core.HardState;
 import io.elastickv.embedded.internal.raft.core.LogEntry;
-import io.elastickv.embedded.internal.raft.core.MemoryLoss;
+import io.elastickv.embedded.internal.raft.core.LogLoss;
 import io.elastickv.embedded.internal.raft.core.RestoredState;
 import io.elastickv.embedded.internal.raft.log.Durability;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
@@ -361,9 +361,9 @@ class ShardRecoveryTest {
         }
         start(nextBoot);
         // Other replicas may still have the entries. Only a leader's log shows which entries are permanently lost.
-        assertThat(recover(true).restored().memoryLoss()).isEqualTo(new MemoryLoss(1, true));
+        assertThat(recover(true).restored().memoryLoss()).isEqualTo(new LogLoss(1, true));
         log.close();
         start(nextBoot);
-        assertThat(recover(false).restored().memoryLoss()).isEqualTo(new MemoryLoss(1, false));
+        assertThat(recover(false).restored().memoryLoss()).isEqualTo(new LogLoss(1, false));
     }
 }

@@ -61,7 +61,7 @@ class SplitCleanupTest {
         nanos += TimeUnit.MILLISECONDS.toNanos(1_900);
         cleanup.poll();
         assertThat(shards).hasSize(2).allMatch(ShardStateMachine::hasEntriesToFind);
-        assertThat(parent.tidyUp(KEYS))
+        assertThat(parent.moveSplitEntries(KEYS))
                 .as("none are moved yet, but some will be")
                 .isTrue();
 
@@ -69,8 +69,8 @@ class SplitCleanupTest {
         cleanup.poll();
         assertThat(shards).noneMatch(ShardStateMachine::hasEntriesToFind);
         for (ShardStateMachine shard : shards) {
-            shard.tidyUp(KEYS);
-            assertThat(shard.tidyUp(KEYS)).as("all are moved").isFalse();
+            shard.moveSplitEntries(KEYS);
+            assertThat(shard.moveSplitEntries(KEYS)).as("all are moved").isFalse();
         }
         for (int i = 0; i < KEYS; i++) {
             ShardStateMachine owner = shards.get(KeySlot.of(key(i)) < BORDER ? 0 : 1);

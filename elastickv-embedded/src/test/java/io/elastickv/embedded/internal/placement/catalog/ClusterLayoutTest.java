@@ -214,7 +214,8 @@ class ClusterLayoutTest {
         assertThat(other.merged(one).merged(other).toText())
                 .isEqualTo(one.merged(other).toText());
         assertThat(one.merged(golden())).isSameAs(one);
-        assertThat(golden().merged(List.of(new Succession("orphan", 1, "x"))).successions())
+        assertThat(golden().merged(List.of(new DirectoryReplacement("orphan", 1, "x")))
+                        .replacements())
                 .isEmpty();
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> one.merged(new ClusterLayout(members(2), 8, 3)))

@@ -83,7 +83,7 @@ class ClockOfAFormerDriverTest {
             }
         };
         new ScalingRunner(ScalingPolicy.of(1_000, 1, 8), provisioner, Runnable::run, 300_000)
-                .look(
+                .evaluate(
                         rig.state(),
                         rig::hasJustEnded,
                         rig.world.nodes(),
@@ -102,8 +102,8 @@ class ClockOfAFormerDriverTest {
         rig.round();
         rig.request(new Request.Merge(1));
         CatalogOperation merge = rig.state().running().values().iterator().next();
-        Tenure tenure = new Tenure(rig.state(), rig.world.now);
-        assertThat(tenure.seenSince(merge)).isEqualTo(rig.world.now);
-        assertThat(tenure.read(merge.at().sinceMillis())).isEqualTo(rig.world.now);
+        DriverPeriod period = new DriverPeriod(rig.state(), rig.world.now);
+        assertThat(period.seenSince(merge)).isEqualTo(rig.world.now);
+        assertThat(period.read(merge.at().sinceMillis())).isEqualTo(rig.world.now);
     }
 }

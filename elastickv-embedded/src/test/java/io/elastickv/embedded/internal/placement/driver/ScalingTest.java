@@ -217,7 +217,7 @@ class ScalingTest {
         long killed = rig.world.now;
         while (added.isEmpty() && rig.world.now - killed < 600_000) {
             rig.round();
-            runner.look(rig.state(), rig::hasJustEnded, rig.world.nodes(), ops, node -> {}, rig.world.now);
+            runner.evaluate(rig.state(), rig::hasJustEnded, rig.world.nodes(), ops, node -> {}, rig.world.now);
         }
         assertThat(added).containsExactly(1);
         assertThat(rig.world.now - killed).isBetween(299_000L, 310_000L);
@@ -231,15 +231,16 @@ class ScalingTest {
         List<Integer> added = new ArrayList<>();
         ScalingRunner runner = new ScalingRunner(POLICY, adding(added), Runnable::run, 300_000);
         rig.driver.request(new Request.SetAutomation(Automation.OFF), rig.world.now);
-        runner.look(rig.state(), rig::hasJustEnded, rig.world.nodes(), Map.of(), node -> {}, rig.world.now);
+        runner.evaluate(rig.state(), rig::hasJustEnded, rig.world.nodes(), Map.of(), node -> {}, rig.world.now);
         assertThat(added).isEmpty();
         rig.driver.request(new Request.SetAutomation(Automation.REPAIRS), rig.world.now);
-        runner.look(rig.state(), rig::hasJustEnded, rig.world.nodes(), Map.of(), node -> {}, rig.world.now);
+        runner.evaluate(rig.state(), rig::hasJustEnded, rig.world.nodes(), Map.of(), node -> {}, rig.world.now);
         assertThat(added).containsExactly(1);
         // The requested node is still starting. Switching automation off and on must not request a second node.
         for (Automation automation : List.of(Automation.OFF, Automation.REPAIRS)) {
             rig.driver.request(new Request.SetAutomation(automation), rig.world.now);
-            runner.look(rig.state(), rig::hasJustEnded, rig.world.nodes(), Map.of(), node -> {}, rig.world.now + 1_000);
+            runner.evaluate(
+                    rig.state(), rig::hasJustEnded, rig.world.nodes(), Map.of(), node -> {}, rig.world.now + 1_000);
         }
         assertThat(added).containsExactly(1);
     }
@@ -261,7 +262,7 @@ class ScalingTest {
                 },
                 300_000);
         for (int i = 0; i < 4; i++) {
-            runner.look(
+            runner.evaluate(
                     rig.state(),
                     rig::hasJustEnded,
                     rig.world.nodes(),
@@ -314,7 +315,7 @@ class ScalingTest {
         rig.state().nodes().keySet().forEach(node -> ops.put(node, 400.0));
         for (int i = 0; i < 400; i++) {
             rig.round();
-            runner.look(rig.state(), rig::hasJustEnded, rig.world.nodes(), ops, drains, rig.world.now);
+            runner.evaluate(rig.state(), rig::hasJustEnded, rig.world.nodes(), ops, drains, rig.world.now);
         }
 
         assertThat(rig.state().nodes()).hasSize(4).doesNotContainKey("n5");
@@ -324,7 +325,7 @@ class ScalingTest {
         ops.remove("n5");
         for (int i = 0; i < 60; i++) {
             rig.round();
-            runner.look(rig.state(), rig::hasJustEnded, rig.world.nodes(), ops, drains, rig.world.now);
+            runner.evaluate(rig.state(), rig::hasJustEnded, rig.world.nodes(), ops, drains, rig.world.now);
         }
         assertThat(told).containsExactly("released n5", "released n5", "add 2");
     }

@@ -30,8 +30,8 @@ final class LoadInfosTest {
         }
         CatalogState catalog = CatalogState.initial(new ClusterLayout(members, 2, 3));
         LoadTable book = new LoadTable();
-        book.heard(report("n1", 1, leader(0, slot(5, 300, 100, key(5, "hot", 0.9)))), 0);
-        book.heard(report("n2", 1, follower(0, slot(5, 100, 100))), 0);
+        book.put(report("n1", 1, leader(0, slot(5, 300, 100, key(5, "hot", 0.9)))), 0);
+        book.put(report("n2", 1, follower(0, slot(5, 100, 100))), 0);
 
         ClusterLoads loads = LoadInfos.of(book, catalog, 0, Instant.EPOCH);
 

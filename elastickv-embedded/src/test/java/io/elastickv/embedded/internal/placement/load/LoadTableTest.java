@@ -24,9 +24,9 @@ final class LoadTableTest {
 
     @Test
     void readsAreSummedAndWritesAreCountedOnce() {
-        book.heard(report("n1", 1, leader(7, slot(100, 50, 30))), 1_000);
-        book.heard(report("n2", 1, follower(7, slot(100, 20, 30))), 1_000);
-        book.heard(report("n3", 1, follower(7, slot(100, 10, 30))), 1_000);
+        book.put(report("n1", 1, leader(7, slot(100, 50, 30))), 1_000);
+        book.put(report("n2", 1, follower(7, slot(100, 20, 30))), 1_000);
+        book.put(report("n3", 1, follower(7, slot(100, 10, 30))), 1_000);
 
         ShardLoadStats shard = book.shards(1_000).get(7);
         assertThat(shard.leader()).isEqualTo("n1");
@@ -48,17 +48,17 @@ final class LoadTableTest {
     @Test
     void theUseOfProcessorsIsWhatTheNodesSayThatWereHeard() {
         LoadReport first = report("n1", 1, leader(7, slot(100, 50, 30)));
-        book.heard(new LoadReport("n1", 1, 1L << 40, 0.75, first.replicas()), 1_000);
-        book.heard(report("n2", 1, follower(7, slot(100, 20, 30))), 1_000);
+        book.put(new LoadReport("n1", 1, 1L << 40, 0.75, first.replicas()), 1_000);
+        book.put(report("n2", 1, follower(7, slot(100, 20, 30))), 1_000);
         assertThat(book.loads(1_000).useByNode()).containsOnly(Map.entry("n1", 0.75), Map.entry("n2", Double.NaN));
         assertThat(book.loads(1_001 + LoadTable.SILENT_MILLIS).useByNode()).isEmpty();
     }
 
     @Test
     void whatANewReplicaHasCaughtUpWithIsNoLoad() {
-        book.heard(report("n1", 1, leader(7, slot(100, 50, 9_000))), 0);
-        book.heard(report("n2", 1, follower(7, slot(100, 0, 30))), 0);
-        book.heard(report("n3", 1, follower(7, slot(100, 0, 31))), 0);
+        book.put(report("n1", 1, leader(7, slot(100, 50, 9_000))), 0);
+        book.put(report("n2", 1, follower(7, slot(100, 0, 30))), 0);
+        book.put(report("n3", 1, follower(7, slot(100, 0, 31))), 0);
         ShardLoadStats shard = book.shards(0).get(7);
         assertThat(shard.leader()).isEqualTo("n1");
         assertThat(shard.writesPerSecond()).isEqualTo(31);
@@ -73,9 +73,9 @@ final class LoadTableTest {
     void slotsThatTheLeaderDoesNotTellOfAreNotKnownFromOthers() {
         MeterReading untold = new MeterReading(
                 50, 30, 50, 30, 0, 0, 0, new int[0], new double[0], new double[0], List.of(key(100, "k", 0.9)));
-        book.heard(report("n1", 1, leader(7, untold)), 0);
-        book.heard(report("n2", 1, follower(7, slot(100, 0, 30))), 0);
-        book.heard(report("n3", 1, follower(7, slot(100, 0, 30))), 0);
+        book.put(report("n1", 1, leader(7, untold)), 0);
+        book.put(report("n2", 1, follower(7, slot(100, 0, 30))), 0);
+        book.put(report("n3", 1, follower(7, slot(100, 0, 30))), 0);
         assertThat(book.shards(0).get(7).slots().total()).isZero();
         assertThat(book.shards(0).get(7).hotKeys()).isEmpty();
     }
@@ -83,16 +83,16 @@ final class LoadTableTest {
     @Test
     void ofTwoLeadersTheOneWithTheLargerTermLeads() {
         MeterReading reading = slot(1, 0, 10);
-        book.heard(report("n1", 1, new LoadReport.Replica(7, 5, true, true, 1, 1, reading)), 0);
-        book.heard(report("n2", 1, new LoadReport.Replica(7, 6, true, true, 2, 2, slot(1, 0, 20))), 0);
+        book.put(report("n1", 1, new LoadReport.Replica(7, 5, true, true, 1, 1, reading)), 0);
+        book.put(report("n2", 1, new LoadReport.Replica(7, 6, true, true, 2, 2, slot(1, 0, 20))), 0);
         assertThat(book.shards(0).get(7).leader()).isEqualTo("n2");
         assertThat(book.shards(0).get(7).writesPerSecond()).isEqualTo(20);
     }
 
     @Test
     void whileNobodyLeadsTheWritesThatAllHaveAppliedAreStillKnown() {
-        book.heard(report("n1", 1, follower(7, slot(1, 5, 10))), 0);
-        book.heard(report("n2", 1, follower(7, slot(1, 5, 12))), 0);
+        book.put(report("n1", 1, follower(7, slot(1, 5, 10))), 0);
+        book.put(report("n2", 1, follower(7, slot(1, 5, 12))), 0);
         ShardLoadStats shard = book.shards(0).get(7);
         assertThat(shard.leader()).isNull();
         assertThat(shard.writesPerSecond()).isEqualTo(12);
@@ -101,8 +101,8 @@ final class LoadTableTest {
 
     @Test
     void aSilentNodeIsForgotten() {
-        book.heard(report("n1", 1, leader(7, slot(1, 10, 0))), 1_000);
-        book.heard(report("n2", 1, follower(7, slot(1, 5, 0))), 4_000);
+        book.put(report("n1", 1, leader(7, slot(1, 10, 0))), 1_000);
+        book.put(report("n2", 1, follower(7, slot(1, 5, 0))), 4_000);
 
         assertThat(book.nodes(6_000)).containsOnlyKeys("n1", "n2");
         assertThat(book.freeBytes("n1", 6_000)).isEqualTo(1L << 40);
@@ -115,22 +115,22 @@ final class LoadTableTest {
 
     @Test
     void aReportThatWasOvertakenIsIgnoredUnlessTheClockWasSetBack() {
-        book.heard(report("n1", 2_000, leader(7, slot(1, 10, 0))), 0);
-        book.heard(report("n1", 1_000, leader(7, slot(1, 99, 0))), 100);
+        book.put(report("n1", 2_000, leader(7, slot(1, 10, 0))), 0);
+        book.put(report("n1", 1_000, leader(7, slot(1, 99, 0))), 100);
         assertThat(book.shards(100).get(7).readsPerSecond()).isEqualTo(10);
-        book.heard(report("n1", 1_500, leader(7, slot(1, 50, 0))), 6_000);
+        book.put(report("n1", 1_500, leader(7, slot(1, 50, 0))), 6_000);
         assertThat(book.shards(6_000).get(7).readsPerSecond()).isEqualTo(50);
     }
 
     @Test
     void aShardIsColdSinceItsLoadFellBelowTheBoundWithoutABreak() {
-        book.heard(report("n1", 1, leader(7, slot(1, 0.2, 0.1))), 1_000);
+        book.put(report("n1", 1, leader(7, slot(1, 0.2, 0.1))), 1_000);
         assertThat(book.loads(1_000).of(7).coldSinceMillis()).isEqualTo(1_000);
-        book.heard(report("n1", 2, leader(7, slot(1, 0.3, 0.1))), 5_000);
+        book.put(report("n1", 2, leader(7, slot(1, 0.3, 0.1))), 5_000);
         assertThat(book.loads(5_000).of(7).coldSinceMillis()).isEqualTo(1_000);
-        book.heard(report("n1", 3, leader(7, slot(1, 30, 0.1))), 6_000);
+        book.put(report("n1", 3, leader(7, slot(1, 30, 0.1))), 6_000);
         assertThat(book.loads(6_000).of(7).coldSinceMillis()).isEqualTo(ShardLoad.NOT_COLD);
-        book.heard(report("n1", 4, leader(7, slot(1, 0, 0))), 7_000);
+        book.put(report("n1", 4, leader(7, slot(1, 0, 0))), 7_000);
         assertThat(book.loads(7_000).of(7).coldSinceMillis()).isEqualTo(7_000);
     }
 
@@ -143,8 +143,8 @@ final class LoadTableTest {
     @Test
     void aKeysShareIsWeighedByWhatEachReplicaServed() {
         // The key receives 90 of 100 operations on n1 and 10 of 100 on n2, which is half of the total.
-        book.heard(report("n1", 1, leader(7, slot(9, 60, 40, key(9, "k", 0.9)))), 0);
-        book.heard(report("n2", 1, follower(7, slot(9, 100, 40, key(9, "k", 0.1), key(9, "other", 0.3)))), 0);
+        book.put(report("n1", 1, leader(7, slot(9, 60, 40, key(9, "k", 0.9)))), 0);
+        book.put(report("n2", 1, follower(7, slot(9, 100, 40, key(9, "k", 0.1), key(9, "other", 0.3)))), 0);
 
         ShardLoadStats shard = book.shards(0).get(7);
         assertThat(shard.hotKeys()).hasSize(2);
@@ -155,7 +155,7 @@ final class LoadTableTest {
 
     @Test
     void aNodeCarriesWhatItServesAndWhatItLeads() {
-        book.heard(report("n1", 1, leader(7, slot(9, 60, 40)), follower(8, slot(10, 5, 100))), 0);
+        book.put(report("n1", 1, leader(7, slot(9, 60, 40)), follower(8, slot(10, 5, 100))), 0);
 
         NodeLoadStats node = book.nodes(0).get("n1");
         assertThat(node.readsPerSecond()).isEqualTo(65);
@@ -177,16 +177,16 @@ final class LoadTableTest {
         for (int second = 0; second < 10; second++) {
             old *= fade;
             young += (90 - young) * (1 - fade);
-            book.heard(report("n1", second, follower(7, slot(1, old, 30))), second * 1000);
-            book.heard(report("n2", second, leader(7, slot(1, young, 30))), second * 1000);
+            book.put(report("n1", second, follower(7, slot(1, old, 30))), second * 1000);
+            book.put(report("n2", second, leader(7, slot(1, young, 30))), second * 1000);
             assertThat(book.loads(second * 1000).of(7).opsPerSecond()).isCloseTo(120, within(1e-6));
         }
     }
 
     @Test
     void anotherNodeGetsTheSameFigures() {
-        book.heard(report("n1", 1, leader(7, slot(9, 60, 40, key(9, "k", 0.9)))), 10_000);
-        book.heard(report("n2", 1, follower(7, slot(9, 100, 40))), 8_000);
+        book.put(report("n1", 1, leader(7, slot(9, 60, 40, key(9, "k", 0.9)))), 10_000);
+        book.put(report("n2", 1, follower(7, slot(9, 100, 40))), 8_000);
         LoadTable copy = LoadTable.decode(book.encode(10_000), 500_000);
 
         assertThat(copy.shards(500_000)).usingRecursiveComparison().isEqualTo(book.shards(10_000));

@@ -246,7 +246,7 @@ class CorePlantedBugsTest {
         /** The leader keeps serving reads under its lease while the target of a leadership transfer is elected. */
         LEASES_KEPT_IN_A_TRANSFER(new Leasing(new Rules() {
             @Override
-            boolean givesLeaseUp() {
+            boolean releasesLease() {
                 return false;
             }
         })),

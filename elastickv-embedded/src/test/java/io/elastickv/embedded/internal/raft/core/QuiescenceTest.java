@@ -81,7 +81,7 @@ class QuiescenceTest {
     @Test
     void anUndetectedLeaderCrashEventuallyCausesAnElection() {
         cluster.crash("n1");
-        runFor((Quiescence.PATIENCE_TIMEOUTS + 2) * 1_000);
+        runFor((Quiescence.RENEWAL_WAIT_TIMEOUTS + 2) * 1_000);
         assertSuccessor();
     }
 

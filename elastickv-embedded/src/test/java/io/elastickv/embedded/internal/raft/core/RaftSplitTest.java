@@ -30,7 +30,7 @@ class RaftSplitTest {
 
     private void lead() {
         c.start("n1");
-        assertThat(c.core("n1").leadAtBirth()).isTrue();
+        assertThat(c.core("n1").leadAfterSplit()).isTrue();
     }
 
     @Test
@@ -56,7 +56,7 @@ class RaftSplitTest {
         c.crash("n2");
         c.crash("n3");
         c.start("n2");
-        c.core("n2").greetAtBirth();
+        c.core("n2").announceAfterSplit();
         c.propose("n1", "b");
         c.pass(10); // Less than a heartbeat interval.
         c.settle();
@@ -98,10 +98,10 @@ class RaftSplitTest {
     @Test
     void onlyTheAssignedMemberLeadsAndOnlyInTheFirstTerm() {
         c.start("n2");
-        assertThat(c.core("n2").leadAtBirth()).isFalse();
+        assertThat(c.core("n2").leadAfterSplit()).isFalse();
         c.start("n1");
         c.core("n1").step("n3", new VoteRequest(2, SPLIT, 1, true));
-        assertThat(c.core("n1").leadAtBirth()).isFalse();
+        assertThat(c.core("n1").leadAfterSplit()).isFalse();
         assertThat(c.core("n1").role()).isEqualTo(Role.FOLLOWER);
     }
 
@@ -109,7 +109,7 @@ class RaftSplitTest {
     void theOthersElectALeaderIfTheAssignedMemberNeverStarts() {
         c.start("n2");
         c.start("n3");
-        c.core("n2").greetAtBirth();
+        c.core("n2").announceAfterSplit();
         c.elect("n2");
         c.settle();
         assertThat(c.core("n3").leader()).isEqualTo("n2");

@@ -150,7 +150,7 @@ final class SimNode {
                                         log.entries().size()),
                         configuration,
                         cluster.mutation.restoredConfigurations(log.configurationEntries()),
-                        new MemoryLoss(disk.forgottenUpToTerm, acceptsLoss)),
+                        new LogLoss(disk.forgottenUpToTerm, acceptsLoss)),
                 clockNanos(),
                 cluster.wallMillis(),
                 cluster.random.split(),

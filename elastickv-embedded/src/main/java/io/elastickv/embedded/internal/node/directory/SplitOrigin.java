@@ -31,12 +31,12 @@ import java.util.List;
  * @param slots the shard's slots at the start of the log
  * @param members the group's members at the start of the log; the node of the first voter is the preferred leader
  */
-public record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slots, Configuration members) {
+public record SplitOrigin(int shard, int parent, long epoch, List<SlotRange> slots, Configuration members) {
 
     /** The value of {@code parent} for a shard that has no parent. */
     public static final int NONE = -1;
 
-    public ShardBirth {
+    public SplitOrigin {
         slots = List.copyOf(slots);
         if (slots.isEmpty() || members.voters().isEmpty()) {
             throw new IllegalArgumentException("shard " + shard
@@ -45,13 +45,13 @@ public record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slot
     }
 
     /** Returns the origin of one of the cluster's initial shards. */
-    public static ShardBirth formed(ClusterLayout layout, ShardPlacement placement) {
-        return new ShardBirth(placement.id(), NONE, placement.epoch(), placement.slots(), initial(layout, placement));
+    public static SplitOrigin formed(ClusterLayout layout, ShardPlacement placement) {
+        return new SplitOrigin(placement.id(), NONE, placement.epoch(), placement.slots(), initial(layout, placement));
     }
 
     /** Returns the origin of the shard that {@code split} creates from the given slots of {@code parent}. */
-    public static ShardBirth of(int parent, OwnershipCommand.SplitShard split, SlotRanges slots) {
-        return new ShardBirth(
+    public static SplitOrigin of(int parent, OwnershipCommand.SplitShard split, SlotRanges slots) {
+        return new SplitOrigin(
                 split.newShard(),
                 parent,
                 split.newEpoch(),
@@ -87,7 +87,7 @@ public record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slot
      *
      * @throws IllegalArgumentException if the text is malformed
      */
-    public static ShardBirth parse(int shard, String text) {
+    public static SplitOrigin parse(int shard, String text) {
         String[] fields = text.split(" ", -1);
         if (fields.length != 4) {
             throw new IllegalArgumentException(
@@ -102,7 +102,7 @@ public record ShardBirth(int shard, int parent, long epoch, List<SlotRange> slot
         }
         try {
             Configuration members = Configuration.decode(HexFormat.of().parseHex(fields[3]));
-            return new ShardBirth(shard, Integer.parseInt(fields[0]), Long.parseLong(fields[1]), slots, members);
+            return new SplitOrigin(shard, Integer.parseInt(fields[0]), Long.parseLong(fields[1]), slots, members);
         } catch (MalformedMessageException e) {
             throw new IllegalArgumentException("the split origin of shard " + shard + ": " + e.getMessage(), e);
         }

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.placement.plan;
 import org.jspecify.annotations.Nullable;
 
 /** Counts running and planned operations against the {@link PlanSettings.Budgets}. */
-final class Ledger {
+final class BudgetTracker {
 
     private final PlanSettings.Budgets budgets;
     private final int[] in;
@@ -12,7 +12,7 @@ final class Ledger {
     private int moves;
     private long bytes;
 
-    Ledger(PlanSettings.Budgets budgets, int nodes) {
+    BudgetTracker(PlanSettings.Budgets budgets, int nodes) {
         this.budgets = budgets;
         this.in = new int[nodes];
         this.out = new int[nodes];

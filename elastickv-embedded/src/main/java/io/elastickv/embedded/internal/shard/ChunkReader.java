@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.ScanPosition;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.storage.ScanResult;
@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  * Reads the entries of a range of slots, in slot order, for a merge chunk. May be called from any thread, and takes
  * milliseconds.
  */
-final class PieceReader {
+final class ChunkReader {
 
     /** Pages are large because each page scans the whole bucket again. */
     private static final int KEYS_PER_PAGE = 16_384;
@@ -31,11 +31,11 @@ final class PieceReader {
      */
     private static final int MAX_ENTRIES = 150_000;
 
-    private PieceReader() {}
+    private ChunkReader() {}
 
     /** Returns the entries of the given slots, which must be read-only. */
-    static List<Piece.Entry> read(ShardStore store, int first, int last) {
-        List<Piece.Entry> entries = new ArrayList<>();
+    static List<MergeChunk.Entry> read(ShardStore store, int first, int last) {
+        List<MergeChunk.Entry> entries = new ArrayList<>();
         forEach(store, first, last, FROZEN, entry -> entries.add(entry));
         return entries;
     }
@@ -71,14 +71,15 @@ final class PieceReader {
     }
 
     /** Passes entries to {@code visitor} until it returns false. Returns whether all entries were visited. */
-    private static boolean forEach(ShardStore store, int first, int last, int scanId, Predicate<Piece.Entry> visitor) {
+    private static boolean forEach(
+            ShardStore store, int first, int last, int scanId, Predicate<MergeChunk.Entry> visitor) {
         long order = ScanPosition.order(first, 0);
         long end = ScanPosition.order(last + 1, 0);
         while (order < end) {
             ScanResult page = store.scanAll(order, end, scanId, KEYS_PER_PAGE);
             for (byte[] key : page.keys()) {
                 StoredValue value = store.get(KeySlot.of(key), key).value();
-                if (value != null && !visitor.test(new Piece.Entry(key, value))) {
+                if (value != null && !visitor.test(new MergeChunk.Entry(key, value))) {
                     return false;
                 }
             }

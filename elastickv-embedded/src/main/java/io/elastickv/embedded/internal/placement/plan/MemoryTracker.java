@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * subtracted here, so a transfer counts exactly once, however old the report is. Memory that an operation will release
  * is not counted before the node reports it as free.
  */
-final class MemoryLedger {
+final class MemoryTracker {
 
     /**
      * A merge moves its data in chunks. The largest chunk is smaller than a heap's data limit divided by this number.
@@ -29,7 +29,7 @@ final class MemoryLedger {
     /** The data that each node has or is about to get. */
     private final Footprint[] held;
 
-    MemoryLedger(MemoryView view, NodeTable nodes, ShardTable shards) {
+    MemoryTracker(MemoryView view, NodeTable nodes, ShardTable shards) {
         this.nodes = nodes;
         this.shards = shards;
         this.reported = new MemoryView.Node[nodes.size];

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * all running and planned operations have completed. Each added operation updates the model that later rules see, so
  * two rules never solve the same problem.
  */
-final class Round {
+final class PlanningPass {
 
     private static final int KINDS_OF_NOT_DONE = 64;
 
@@ -21,8 +21,8 @@ final class Round {
     final long now;
     final NodeTable nodes;
     final ShardTable shards;
-    final Ledger ledger;
-    final MemoryLedger memory;
+    final BudgetTracker budgets;
+    final MemoryTracker memory;
     /** The operations in progress. */
     final List<RunningOperation> running;
     /** The mean load of an active node. */
@@ -35,14 +35,14 @@ final class Round {
     private final List<Plan.Step> steps = new ArrayList<>();
     private final Map<String, Plan.NotDone> notDone = new LinkedHashMap<>();
 
-    Round(CatalogView catalog, Loads loads, long now) {
+    PlanningPass(CatalogView catalog, Loads loads, long now) {
         this.settings = catalog.settings();
         this.now = now;
         this.running = catalog.running();
         this.nodes = new NodeTable(catalog.nodes(), settings, now);
         this.shards = new ShardTable(catalog, loads, nodes);
-        this.ledger = new Ledger(settings.budgets(), nodes.size);
-        this.memory = new MemoryLedger(loads.memory(), nodes, shards);
+        this.budgets = new BudgetTracker(settings.budgets(), nodes.size);
+        this.memory = new MemoryTracker(loads.memory(), nodes, shards);
         for (RunningOperation operation : catalog.running()) {
             expect(operation.operation());
         }
@@ -73,13 +73,14 @@ final class Round {
         } else {
             String switched = "automation is " + settings.automation() + "; otherwise the planner would "
                     + operation.description() + ", because " + reason;
-            leave(rule, operation instanceof Operation.OfShard of ? "shard " + of.shard() : "the cluster", switched);
+            recordNotDone(
+                    rule, operation instanceof Operation.OfShard of ? "shard " + of.shard() : "the cluster", switched);
         }
         expect(operation);
     }
 
     /** Records that an action was considered but not taken. */
-    void leave(Rule rule, String subject, String reason) {
+    void recordNotDone(Rule rule, String subject, String reason) {
         // Memory shortages differ only in their numbers. They are grouped so that they do not crowd out other reasons.
         String kind = rule + (reason.startsWith(Plan.NotDone.NO_MEMORY) ? Plan.NotDone.NO_MEMORY : reason);
         Plan.NotDone earlier = notDone.get(kind);
@@ -90,8 +91,8 @@ final class Round {
         }
     }
 
-    void leave(Rule rule, int shard, String reason) {
-        leave(rule, name(shard), reason);
+    void recordNotDone(Rule rule, int shard, String reason) {
+        recordNotDone(rule, name(shard), reason);
     }
 
     /**
@@ -99,9 +100,9 @@ final class Round {
      * plan.
      */
     boolean roomFor(Rule rule, int shard) {
-        String refusal = ledger.refusesOperation();
+        String refusal = budgets.refusesOperation();
         if (refusal != null) {
-            leave(rule, shard, refusal);
+            recordNotDone(rule, shard, refusal);
         }
         return refusal == null;
     }
@@ -138,7 +139,7 @@ final class Round {
      * Returns whether a transfer that balances the leading load keeps the total loads of both nodes well within the
      * tolerated band. Otherwise, balancing the total load would immediately undo the transfer.
      */
-    boolean sparesWhole(double leadCost, int from, int to) {
+    boolean keepsTotalLoadBalanced(double leadCost, int from, int to) {
         PlanSettings.Balance balance = settings.balance();
         double most = balance.stop() + (balance.start() - balance.stop()) / 3;
         return !loaded
@@ -183,7 +184,7 @@ final class Round {
      * Returns whether the shard has a leader and all its replicas are reachable voters. Such a shard can tolerate the
      * temporary absence of a replica.
      */
-    boolean isWhole(int shard) {
+    boolean isHealthy(int shard) {
         for (int i = 0; i < shards.replicaCount(shard); i++) {
             if (!shards.replica(shard, i).voter() || !nodes.isUp(shards.node(shard, i))) {
                 return false;
@@ -224,12 +225,12 @@ final class Round {
 
     private void expect(Operation operation) {
         if (!(operation instanceof Operation.OfShard of)) {
-            ledger.takeOperation();
+            budgets.takeOperation();
             return;
         }
         int shard = shards.indexOf(of.shard());
         if (shard < 0) {
-            ledger.takeOperation();
+            budgets.takeOperation();
             return;
         }
         shards.busy[shard] = true;
@@ -247,7 +248,7 @@ final class Round {
             fetch(shard, nodes.indexOf(replace.to()));
             drop(shard, nodes.indexOf(replace.dead()));
         } else {
-            ledger.takeOperation();
+            budgets.takeOperation();
             if (operation instanceof Operation.RemoveReplica remove) {
                 drop(shard, nodes.indexOf(remove.node()));
             } else if (operation instanceof Operation.TransferLeader transfer) {
@@ -268,7 +269,7 @@ final class Round {
 
     private void fetch(int shard, int to) {
         long size = shards.state(shard).sizeBytes();
-        ledger.takeMove(shards.leader[shard], to, size);
+        budgets.takeMove(shards.leader[shard], to, size);
         if (to != NodeTable.UNKNOWN && !shards.isOn(shard, to)) {
             nodes.replicas[to]++;
             memory.takeReplica(shard, to);

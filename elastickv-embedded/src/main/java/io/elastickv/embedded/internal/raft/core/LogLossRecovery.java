@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * of its log until both logs match. If the match precedes the member's whole log, or the member has committed a
  * different entry, the member discards its data and receives the leader's state (see {@link CoreState#contradicted}).
  */
-final class LostMemory {
+final class LogLossRecovery {
 
     /**
      * The number of election timeouts for which a leader's history may appear to differ although it does not. There are
@@ -54,7 +54,7 @@ final class LostMemory {
      *
      * @param firstContext a random initial request number; see {@link MemoryLost}
      */
-    LostMemory(CoreState state, Follower follower, long firstContext) {
+    LogLossRecovery(CoreState state, Follower follower, long firstContext) {
         s = state;
         this.follower = follower;
         context = firstContext;

@@ -4,17 +4,17 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Divides a merge chunk ({@link Piece}) that is too large for one command into parts. */
-public final class PieceParts {
+/** Divides a merge chunk ({@link MergeChunk}) that is too large for one command into parts. */
+public final class ChunkParts {
 
-    private final Piece whole;
+    private final MergeChunk whole;
     private final int mostBytes;
-    private final List<Piece> parts = new ArrayList<>();
-    private List<Piece.Entry> entries = new ArrayList<>();
-    private List<Piece.Session> sessions = new ArrayList<>();
+    private final List<MergeChunk> parts = new ArrayList<>();
+    private List<MergeChunk.Entry> entries = new ArrayList<>();
+    private List<MergeChunk.Session> sessions = new ArrayList<>();
     private int bytes;
 
-    private PieceParts(Piece whole, int mostBytes) {
+    private ChunkParts(MergeChunk whole, int mostBytes) {
         this.whole = whole;
         this.mostBytes = mostBytes;
     }
@@ -23,9 +23,9 @@ public final class PieceParts {
      * Divides a chunk into one or more parts of at most about {@code mostBytes} each. A single entry or result that is
      * larger gets its own part. If a session's results span several parts, the session appears in each of those parts.
      */
-    public static List<Piece> of(Piece whole, int mostBytes) {
-        PieceParts division = new PieceParts(whole, mostBytes);
-        for (Piece.Entry entry : whole.entries()) {
+    public static List<MergeChunk> of(MergeChunk whole, int mostBytes) {
+        ChunkParts division = new ChunkParts(whole, mostBytes);
+        for (MergeChunk.Entry entry : whole.entries()) {
             division.makeRoom(ByteWriter.sizeOf(entry));
             division.entries.add(entry);
         }
@@ -34,9 +34,9 @@ public final class PieceParts {
         return division.parts;
     }
 
-    private void add(Piece.Session session) {
-        List<Piece.Result> results = new ArrayList<>();
-        for (Piece.Result result : session.results()) {
+    private void add(MergeChunk.Session session) {
+        List<MergeChunk.Result> results = new ArrayList<>();
+        for (MergeChunk.Result result : session.results()) {
             if (isFullWith(ByteWriter.sizeOf(result)) && !results.isEmpty()) {
                 sessions.add(with(session, results));
                 results = new ArrayList<>();
@@ -50,8 +50,8 @@ public final class PieceParts {
         sessions.add(with(session, results));
     }
 
-    private static Piece.Session with(Piece.Session session, List<Piece.Result> results) {
-        return new Piece.Session(session.id(), session.lastUseMillis(), session.floor(), results);
+    private static MergeChunk.Session with(MergeChunk.Session session, List<MergeChunk.Result> results) {
+        return new MergeChunk.Session(session.id(), session.lastUseMillis(), session.floor(), results);
     }
 
     private boolean isFullWith(int more) {
@@ -66,7 +66,7 @@ public final class PieceParts {
     }
 
     private void endPart() {
-        parts.add(new Piece(whole.logTimeMillis(), whole.versionFloor(), entries, sessions));
+        parts.add(new MergeChunk(whole.logTimeMillis(), whole.versionFloor(), entries, sessions));
         entries = new ArrayList<>();
         sessions = new ArrayList<>();
         bytes = 0;

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.shard;
 
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand.AbsorbPart;
 import io.elastickv.embedded.internal.command.OwnershipCommand.AbsorbSlots;
-import io.elastickv.embedded.internal.command.Piece;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param parts consecutive parts of a single attempt, starting with the first part
  */
-record ArrivingPiece(List<AbsorbPart> parts) {
+record ArrivingChunk(List<AbsorbPart> parts) {
 
-    static final ArrivingPiece NOTHING = new ArrivingPiece(List.of());
+    static final ArrivingChunk NOTHING = new ArrivingChunk(List.of());
 
-    ArrivingPiece {
+    ArrivingChunk {
         parts = List.copyOf(parts);
     }
 
@@ -26,7 +26,7 @@ record ArrivingPiece(List<AbsorbPart> parts) {
      * of a new attempt replaces the parts of the previous attempt. Returns null if the part is out of sequence.
      */
     @Nullable
-    ArrivingPiece with(AbsorbPart part) {
+    ArrivingChunk with(AbsorbPart part) {
         boolean continues = !parts.isEmpty() && part.continues(parts.get(0));
         if (continues && part.number() < parts.size()) {
             return this;
@@ -36,19 +36,20 @@ record ArrivingPiece(List<AbsorbPart> parts) {
         }
         List<AbsorbPart> more = new ArrayList<>(continues ? parts : List.of());
         more.add(part);
-        return new ArrivingPiece(more);
+        return new ArrivingChunk(more);
     }
 
     /** Combines all parts into one command. There must be at least one part. */
     AbsorbSlots whole() {
         AbsorbSlots first = parts.get(0).slots();
-        List<Piece.Entry> entries = new ArrayList<>();
-        List<Piece.Session> sessions = new ArrayList<>();
+        List<MergeChunk.Entry> entries = new ArrayList<>();
+        List<MergeChunk.Session> sessions = new ArrayList<>();
         for (AbsorbPart part : parts) {
             entries.addAll(part.slots().piece().entries());
             sessions.addAll(part.slots().piece().sessions());
         }
-        Piece piece = new Piece(first.piece().logTimeMillis(), first.piece().versionFloor(), entries, sessions);
+        MergeChunk piece =
+                new MergeChunk(first.piece().logTimeMillis(), first.piece().versionFloor(), entries, sessions);
         return new AbsorbSlots(first.from(), first.epoch(), first.first(), first.last(), piece);
     }
 }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.KeySlot;
-import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class PieceReaderTest {
+class ChunkReaderTest {
 
     private final ShardStore store =
             new ShardStore(StorageEngine.HEAP, StorageOptions.DEFAULTS, 0, KeySlot.COUNT - 1, KeySlot::of);
@@ -40,7 +40,7 @@ class PieceReaderTest {
     }
 
     private int measure(int first, long bytes, long most) {
-        return PieceReader.measure(store, first, KeySlot.COUNT - 1, bytes, most);
+        return ChunkReader.measure(store, first, KeySlot.COUNT - 1, bytes, most);
     }
 
     @Test
@@ -80,9 +80,9 @@ class PieceReaderTest {
         fill(2, 10);
         store.put(KeySlot.of("x".getBytes(US_ASCII)), "x".getBytes(US_ASCII), new byte[1], 1, 5);
         store.advanceTime(5);
-        List<Piece.Entry> read = PieceReader.read(store, 0, KeySlot.COUNT - 1);
+        List<MergeChunk.Entry> read = ChunkReader.read(store, 0, KeySlot.COUNT - 1);
         assertThat(read).hasSize(3);
-        assertThat(read.stream().map(Piece.Entry::value).map(StoredValue::version))
+        assertThat(read.stream().map(MergeChunk.Entry::value).map(StoredValue::version))
                 .containsOnly(1L);
     }
 }

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class PatientClockTest {
+class JumpFilteringClockTest {
 
     private static final long HOUR = 3_600_000;
     private static final long BEGIN = 500 * HOUR;
 
     private final AtomicLong steady = new AtomicLong(7);
     private final AtomicLong error = new AtomicLong();
-    private final PatientClock clock = new PatientClock(() -> now() + error.get(), steady::get);
+    private final JumpFilteringClock clock = new JumpFilteringClock(() -> now() + error.get(), steady::get);
 
     /** Returns the true time. */
     private long now() {

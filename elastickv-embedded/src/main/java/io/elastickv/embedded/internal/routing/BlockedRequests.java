@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Sends an operation again for as long as a prepared transaction is in its way. If that lasts, it asks for the
  * transaction's decision and finishes it in the place of its client.
  */
-final class Unblocking<R> implements Completion<R> {
+final class BlockedRequests<R> implements Completion<R> {
     /** Most transactions finish by themselves within these. */
     private static final int QUIET_ATTEMPTS = 5;
 
@@ -28,7 +28,7 @@ final class Unblocking<R> implements Completion<R> {
     /**
      * @param own the transaction that the operation is part of: it waits only for younger ones, so there is no deadlock
      */
-    Unblocking(
+    BlockedRequests(
             Router router,
             long deadlineNanos,
             @Nullable TransactionId own,

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  * period. For example, a timestamp that is five seconds older than that revision is translated to five seconds before
  * the period began.
  */
-final class Tenure {
+final class DriverPeriod {
 
     private static final long RECENT_MILLIS = 600_000;
 
@@ -33,7 +33,7 @@ final class Tenure {
      * @param found the catalog as earlier drivers left it
      * @param now the current time on this driver's clock
      */
-    Tenure(CatalogState found, long now) {
+    DriverPeriod(CatalogState found, long now) {
         sinceMillis = now;
         formerMillis = found.millis();
         for (CatalogNode node : found.nodes().values()) {

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.command.Piece;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
@@ -14,7 +14,7 @@ import java.util.List;
  * @param slots the slots, the receiving shard and the epoch of the handover
  * @param store a store that contains only these slots
  */
-record GivenPiece(GivenSlots slots, ShardStore store) {
+record GivenChunk(GivenSlots slots, ShardStore store) {
 
     SlotRange range() {
         return new SlotRange(slots.slots().first(), slots.slots().last());
@@ -28,10 +28,10 @@ record GivenPiece(GivenSlots slots, ShardStore store) {
      * Reads the entries as a merge chunk for the receiving shard, stamped with the given log time. Scans the buckets.
      * May be called from any thread.
      */
-    Piece read(long logTimeMillis, List<Piece.Session> sessions) {
+    MergeChunk read(long logTimeMillis, List<MergeChunk.Session> sessions) {
         SlotSpan span = slots.slots();
-        List<Piece.Entry> entries = PieceReader.read(store, span.first(), span.last());
-        return new Piece(logTimeMillis, slots.versionFloor(), entries, sessions);
+        List<MergeChunk.Entry> entries = ChunkReader.read(store, span.first(), span.last());
+        return new MergeChunk(logTimeMillis, slots.versionFloor(), entries, sessions);
     }
 
     /** Frees the store. Blocks until its readers have finished. */

@@ -7,13 +7,13 @@ package io.elastickv.embedded.internal.raft.core;
  * @param upToTerm the highest term whose acknowledged entries may be missing, or 0 if the log is intact
  * @param accepted whether the member's operator allows the group to continue without entries that no member has
  */
-public record MemoryLoss(long upToTerm, boolean accepted) {
+public record LogLoss(long upToTerm, boolean accepted) {
 
     /** The value for a member whose log is intact and whose operator has not accepted data loss. */
-    public static final MemoryLoss NONE = new MemoryLoss(0, false);
+    public static final LogLoss NONE = new LogLoss(0, false);
 
     /** Rejects a negative term. */
-    public MemoryLoss {
+    public LogLoss {
         if (upToTerm < 0) {
             throw new IllegalArgumentException("upToTerm " + upToTerm + " is negative");
         }

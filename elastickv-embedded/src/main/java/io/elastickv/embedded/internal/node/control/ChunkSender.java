@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.ChunkParts;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
-import io.elastickv.embedded.internal.command.Piece;
-import io.elastickv.embedded.internal.command.PieceParts;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
@@ -24,14 +24,14 @@ import org.slf4j.LoggerFactory;
  * Sends a merge chunk from the source shard to the leader of the target shard. The chunk is sent as one log entry, or
  * in several parts if it has grown too large for one entry. Thread-safe.
  */
-final class PieceSender {
+final class ChunkSender {
 
     /** Runs a task that takes milliseconds outside the event loop, and reports a failure to {@code answer}. */
     interface Later {
         void run(Consumer<Answer> answer, Runnable task);
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(PieceSender.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ChunkSender.class);
 
     /** Shorter than the time after which the placement driver assumes that a step was not executed. */
     private static final long TAKE_IN_NANOS = 3_000_000_000L;
@@ -53,7 +53,7 @@ final class PieceSender {
     private final ClusterVersion version;
     private final AtomicLong attempts = new AtomicLong();
 
-    PieceSender(ReplicaChanges.Calls calls, Later later, SlotMoves.Sizes sizes, ClusterVersion version) {
+    ChunkSender(ReplicaChanges.Calls calls, Later later, SlotMoves.Sizes sizes, ClusterVersion version) {
         this.calls = calls;
         this.later = later;
         this.sizes = sizes;
@@ -71,9 +71,9 @@ final class PieceSender {
             OwnershipProtocol.Absorb request,
             ShardHost host,
             long term,
-            List<Piece.Session> sessions,
+            List<MergeChunk.Session> sessions,
             Consumer<Answer> ended) {
-        Piece piece = host.stateMachine().readGiven(request.epoch(), sessions);
+        MergeChunk piece = host.stateMachine().readGiven(request.epoch(), sessions);
         if (piece == null) {
             ended.accept(Answer.later("the source shard has already deleted the slots"));
             return;
@@ -91,7 +91,7 @@ final class PieceSender {
                     bytes);
             // The ID is unique because a term has only one leader, and that leader counts its attempts.
             long attempt = term << ATTEMPT_BITS | (attempts.incrementAndGet() & ((1 << ATTEMPT_BITS) - 1));
-            List<Command> parts = parts(request, PieceParts.of(piece, sizes.partBytes()), attempt);
+            List<Command> parts = parts(request, ChunkParts.of(piece, sizes.partBytes()), attempt);
             sendPart(request, host.loop(), parts, 0, 0, ended);
         } else {
             ended.accept(Answer.later("the slots hold " + bytes
@@ -100,14 +100,14 @@ final class PieceSender {
         }
     }
 
-    private static OwnershipCommand.AbsorbSlots absorbing(OwnershipProtocol.Absorb request, Piece piece) {
+    private static OwnershipCommand.AbsorbSlots absorbing(OwnershipProtocol.Absorb request, MergeChunk piece) {
         return new OwnershipCommand.AbsorbSlots(
                 request.shard(), request.epoch(), request.first(), request.last(), piece);
     }
 
-    private static List<Command> parts(OwnershipProtocol.Absorb request, List<Piece> pieces, long attempt) {
+    private static List<Command> parts(OwnershipProtocol.Absorb request, List<MergeChunk> pieces, long attempt) {
         List<Command> parts = new ArrayList<>();
-        for (Piece piece : pieces) {
+        for (MergeChunk piece : pieces) {
             boolean isLast = parts.size() == pieces.size() - 1;
             parts.add(new OwnershipCommand.AbsorbPart(attempt, parts.size(), isLast, absorbing(request, piece)));
         }

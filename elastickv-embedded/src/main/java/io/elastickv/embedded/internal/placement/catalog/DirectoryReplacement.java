@@ -10,4 +10,4 @@ package io.elastickv.embedded.internal.placement.catalog;
  *     directory that only some members knew about.
  * @param nodeId the identity of the new directory
  */
-public record Succession(String node, long since, String nodeId) {}
+public record DirectoryReplacement(String node, long since, String nodeId) {}

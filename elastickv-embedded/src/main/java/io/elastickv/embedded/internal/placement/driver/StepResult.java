@@ -17,33 +17,33 @@ import org.jspecify.annotations.Nullable;
  * @param why the reason for the outcome
  * @param change applies additional changes to the catalog
  */
-record Advance(
+record StepResult(
         @Nullable Function<CatalogEdit, CatalogOperation.At> next,
         PastOperation.@Nullable Outcome outcome,
         String why,
         Consumer<CatalogEdit> change) {
 
     /** The result for an operation that stays at its current step. */
-    static final Advance STAY = new Advance(null, null, "", edit -> {});
+    static final StepResult STAY = new StepResult(null, null, "", edit -> {});
 
-    static Advance to(CatalogOperation.At next) {
+    static StepResult to(CatalogOperation.At next) {
         return to(next, edit -> {});
     }
 
-    static Advance to(CatalogOperation.At next, Consumer<CatalogEdit> change) {
-        return new Advance(edit -> next, null, "", change);
+    static StepResult to(CatalogOperation.At next, Consumer<CatalogEdit> change) {
+        return new StepResult(edit -> next, null, "", change);
     }
 
-    static Advance done(String why, Consumer<CatalogEdit> change) {
-        return new Advance(null, PastOperation.Outcome.DONE, why, change);
+    static StepResult done(String why, Consumer<CatalogEdit> change) {
+        return new StepResult(null, PastOperation.Outcome.DONE, why, change);
     }
 
-    static Advance undone(String why, Consumer<CatalogEdit> change) {
-        return new Advance(null, PastOperation.Outcome.UNDONE, why, change);
+    static StepResult undone(String why, Consumer<CatalogEdit> change) {
+        return new StepResult(null, PastOperation.Outcome.UNDONE, why, change);
     }
 
-    static Advance failed(String why, Consumer<CatalogEdit> change) {
-        return new Advance(null, PastOperation.Outcome.FAILED, why, change);
+    static StepResult failed(String why, Consumer<CatalogEdit> change) {
+        return new StepResult(null, PastOperation.Outcome.FAILED, why, change);
     }
 
     boolean stays() {

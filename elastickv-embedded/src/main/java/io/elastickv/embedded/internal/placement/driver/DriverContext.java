@@ -15,17 +15,17 @@ import org.jspecify.annotations.Nullable;
  * The context in which the driver executes steps. The context combines one revision of the catalog, the cluster's
  * observed state at one instant, and the available actions.
  *
- * @param tenure the period for which this driver has been in charge; a node that was never reachable counts as down
+ * @param period the period for which this driver has been in charge; a node that was never reachable counts as down
  *     since the start of this period
  * @param now the current time, in milliseconds since 1970
  */
-record Scene(
+record DriverContext(
         CatalogState catalog,
         Map<Integer, ReplicaSet> members,
         Map<String, ObservedNode> nodes,
         Actions actions,
         DriverSettings settings,
-        Tenure tenure,
+        DriverPeriod period,
         long now) {
 
     boolean isUp(String node) {
@@ -52,7 +52,7 @@ record Scene(
      * the first candidate by name.
      */
     @Nullable
-    String heir(int group, String node) {
+    String successorOf(int group, String node) {
         CatalogShard shard = catalog.group(group);
         ReplicaSet known = members.get(group);
         String best = null;

@@ -19,15 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Executes one step of every running operation and combines the results into one catalog change. */
-final class Stepping {
+final class StepRunner {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Stepping.class);
+    private static final Logger LOG = LoggerFactory.getLogger(StepRunner.class);
     private static final String STALLED = "no progress for ";
 
     private final Executor executor;
     private final Map<Long, Attempt> attempts = new TreeMap<>();
 
-    Stepping(Executor executor) {
+    StepRunner(Executor executor) {
         this.executor = executor;
     }
 
@@ -56,28 +56,28 @@ final class Stepping {
     }
 
     /** Executes one step of every running operation and returns the resulting catalog change. */
-    CatalogEdit pass(Scene scene, Changes changes) {
-        attempts.keySet().retainAll(scene.catalog().running().keySet());
-        Map<CatalogOperation, CompletableFuture<Advance>> results = new LinkedHashMap<>();
-        for (CatalogOperation operation : scene.catalog().running().values()) {
-            Attempt attempt = attempt(operation, scene.now());
-            results.put(operation, CompletableFuture.supplyAsync(() -> step(operation, scene, attempt), executor));
+    CatalogEdit pass(DriverContext context, Changes changes) {
+        attempts.keySet().retainAll(context.catalog().running().keySet());
+        Map<CatalogOperation, CompletableFuture<StepResult>> results = new LinkedHashMap<>();
+        for (CatalogOperation operation : context.catalog().running().values()) {
+            Attempt attempt = attempt(operation, context.now());
+            results.put(operation, CompletableFuture.supplyAsync(() -> step(operation, context, attempt), executor));
         }
-        List<Map.Entry<CatalogOperation, Advance>> advances = new ArrayList<>();
+        List<Map.Entry<CatalogOperation, StepResult>> advances = new ArrayList<>();
         results.forEach((operation, result) -> advances.add(Map.entry(operation, joined(result))));
-        if (!fit(advances, scene)) {
+        if (!fit(advances, context)) {
             // At least one result would make the catalog inconsistent. Fail only the affected operations, so that the
             // other operations can continue.
-            advances.replaceAll(one -> Map.entry(one.getKey(), valid(one, scene)));
+            advances.replaceAll(one -> Map.entry(one.getKey(), valid(one, context)));
         }
-        CatalogEdit edit = scene.catalog().edit();
-        for (Map.Entry<CatalogOperation, Advance> advance : advances) {
-            take(advance.getKey(), advance.getValue(), scene, edit, changes);
+        CatalogEdit edit = context.catalog().edit();
+        for (Map.Entry<CatalogOperation, StepResult> advance : advances) {
+            take(advance.getKey(), advance.getValue(), context, edit, changes);
         }
         return edit;
     }
 
-    private static Advance joined(CompletableFuture<Advance> result) {
+    private static StepResult joined(CompletableFuture<StepResult> result) {
         try {
             return result.join();
         } catch (CompletionException e) {
@@ -88,12 +88,12 @@ final class Stepping {
         }
     }
 
-    private static boolean fit(List<Map.Entry<CatalogOperation, Advance>> advances, Scene scene) {
-        CatalogEdit all = scene.catalog().edit();
-        advances.forEach(one -> take(one.getKey(), one.getValue(), scene, all));
+    private static boolean fit(List<Map.Entry<CatalogOperation, StepResult>> advances, DriverContext context) {
+        CatalogEdit all = context.catalog().edit();
+        advances.forEach(one -> take(one.getKey(), one.getValue(), context, all));
         try {
             if (!all.isEmpty()) {
-                scene.catalog().apply(all.toDelta(scene.now()));
+                context.catalog().apply(all.toDelta(context.now()));
             }
             return true;
         } catch (IllegalArgumentException e) {
@@ -111,21 +111,21 @@ final class Stepping {
      * @throws RefusedException if no operation with this id is running, or the operation cannot be aborted at its
      *     current step
      */
-    void abandon(long id, Scene scene, CatalogEdit edit, Changes changes) throws RefusedException {
-        CatalogOperation operation = scene.catalog().running().get(id);
+    void abandon(long id, DriverContext context, CatalogEdit edit, Changes changes) throws RefusedException {
+        CatalogOperation operation = context.catalog().running().get(id);
         if (operation == null) {
             throw new RefusedException("no operation " + id + " is running");
         }
-        Attempt attempt = attempt(operation, scene.now());
-        Advance advance = Steps.of(operation.operation())
-                .giveUp(operation, scene, attempt, "an operator has abandoned the operation");
+        Attempt attempt = attempt(operation, context.now());
+        StepResult advance = Steps.of(operation.operation())
+                .abort(operation, context, attempt, "an operator has abandoned the operation");
         if (advance.stays()) {
             throw new RefusedException("operation " + id + " cannot be abandoned at its current step ("
                     + operation.at().phase()
                     + "): either the operation can only go forward, or it is not known yet whether"
                     + " it can be undone. Wait for it to finish, or try again later");
         }
-        take(operation, advance, scene, edit, changes);
+        take(operation, advance, context, edit, changes);
     }
 
     private Attempt attempt(CatalogOperation operation, long now) {
@@ -137,18 +137,18 @@ final class Stepping {
         return known;
     }
 
-    private static Advance step(CatalogOperation operation, Scene scene, Attempt attempt) {
+    private static StepResult step(CatalogOperation operation, DriverContext context, Attempt attempt) {
         Steps steps = Steps.of(operation.operation());
         try {
-            Advance advance = steps.step(operation, scene, attempt);
-            long limit = limitMillis(operation, scene.settings());
-            if (!advance.stays() || !attempt.hasStalled(limit, scene.now())) {
+            StepResult advance = steps.step(operation, context, attempt);
+            long limit = limitMillis(operation, context.settings());
+            if (!advance.stays() || !attempt.hasStalled(limit, context.now())) {
                 return advance;
             }
             String why = STALLED + limit / 1000 + " s" + (attempt.text().isEmpty() ? "" : ": " + attempt.text());
-            advance = mayStillComplete(steps, operation, scene)
-                    ? Advance.STAY
-                    : steps.giveUp(operation, scene, attempt, why);
+            advance = mayStillComplete(steps, operation, context)
+                    ? StepResult.STAY
+                    : steps.abort(operation, context, attempt, why);
             if (advance.stays() && attempt.isFirstStall()) {
                 LOG.warn(
                         "operation {} ({}) is stalled but cannot be aborted at its current step,"
@@ -157,8 +157,8 @@ final class Stepping {
                         operation.operation().description(),
                         why);
                 return operation.at().note().isEmpty()
-                        ? Advance.to(operation.at().noting(why))
-                        : Advance.STAY;
+                        ? StepResult.to(operation.at().noting(why))
+                        : StepResult.STAY;
             }
             return advance;
         } catch (RuntimeException e) {
@@ -167,32 +167,33 @@ final class Stepping {
                     operation.id(),
                     operation.operation().description(),
                     e);
-            return Advance.STAY;
+            return StepResult.STAY;
         }
     }
 
-    private static boolean mayStillComplete(Steps steps, CatalogOperation operation, Scene scene) {
-        DriverSettings settings = scene.settings();
+    private static boolean mayStillComplete(Steps steps, CatalogOperation operation, DriverContext context) {
+        DriverSettings settings = context.settings();
         // Wait no longer than the grace period. After that, the replicas on lost nodes must be replaced, which is
         // impossible while this operation keeps the shards busy.
         long maxWaitMillis =
                 Math.min(settings.halfDoneMillis(), settings.planning().graceMillis());
-        return steps.isHalfDone(operation) && scene.now() - scene.tenure().seenSince(operation) < maxWaitMillis;
+        return steps.isHalfDone(operation) && context.now() - context.period().seenSince(operation) < maxWaitMillis;
     }
 
-    private static Advance valid(Map.Entry<CatalogOperation, Advance> one, Scene scene) {
-        return fit(List.of(one), scene)
+    private static StepResult valid(Map.Entry<CatalogOperation, StepResult> one, DriverContext context) {
+        return fit(List.of(one), context)
                 ? one.getValue()
-                : Advance.failed("the result of the operation contradicts the rest of the catalog", edit -> {});
+                : StepResult.failed("the result of the operation contradicts the rest of the catalog", edit -> {});
     }
 
-    private void take(CatalogOperation operation, Advance advance, Scene scene, CatalogEdit edit, Changes changes) {
-        take(operation, advance, scene, edit).forEach(past -> {
+    private void take(
+            CatalogOperation operation, StepResult advance, DriverContext context, CatalogEdit edit, Changes changes) {
+        take(operation, advance, context, edit).forEach(past -> {
             changes.ended.add(past);
             attempts.remove(past.id());
         });
         if (advance.next() != null && !isSame(operation, edit)) {
-            attempts.put(operation.id(), new Attempt(operation.at().number() + 1, true, scene.now()));
+            attempts.put(operation.id(), new Attempt(operation.at().number() + 1, true, context.now()));
         }
     }
 
@@ -202,7 +203,7 @@ final class Stepping {
     }
 
     private static List<PastOperation> take(
-            CatalogOperation operation, Advance advance, Scene scene, CatalogEdit edit) {
+            CatalogOperation operation, StepResult advance, DriverContext context, CatalogEdit edit) {
         Function<CatalogEdit, CatalogOperation.At> next = advance.next();
         if (next != null) {
             edit.put(operation.at(next.apply(edit)));
@@ -211,7 +212,7 @@ final class Stepping {
         if (advance.outcome() == null) {
             return List.of();
         }
-        PastOperation past = operation.ended(advance.outcome(), advance.why(), scene.now());
+        PastOperation past = operation.ended(advance.outcome(), advance.why(), context.now());
         edit.end(past);
         return List.of(past);
     }

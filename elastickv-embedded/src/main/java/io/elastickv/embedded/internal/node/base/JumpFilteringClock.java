@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
  * then, the time continues as if the jump had not happened. A backward jump is accepted immediately, because it does
  * not expire any keys. Thread-safe.
  */
-public final class PatientClock implements LongSupplier {
+public final class JumpFilteringClock implements LongSupplier {
 
     /** A forward jump of at most this size is accepted immediately. */
     private static final long JUMP_MILLIS = 60_000;
@@ -30,7 +30,7 @@ public final class PatientClock implements LongSupplier {
      * @param wallMillis the machine's wall clock
      * @param steady a monotonic clock in milliseconds, whose values are positive
      */
-    public PatientClock(LongSupplier wallMillis, LongSupplier steady) {
+    public JumpFilteringClock(LongSupplier wallMillis, LongSupplier steady) {
         this.wallMillis = wallMillis;
         this.steady = steady;
         this.acceptedOffset = wallMillis.getAsLong() - steady.getAsLong();

@@ -16,7 +16,7 @@ import java.util.List;
  * @param entries the entries of the slots, including expired entries, whose expiry must still be reported to watches
  * @param sessions all sessions of the old owner
  */
-public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, List<Session> sessions) {
+public record MergeChunk(long logTimeMillis, long versionFloor, List<Entry> entries, List<Session> sessions) {
 
     /** A key with its stored value. */
     public record Entry(byte[] key, StoredValue value) implements Writable {
@@ -54,7 +54,7 @@ public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, 
         }
     }
 
-    public Piece {
+    public MergeChunk {
         entries = List.copyOf(entries);
         sessions = List.copyOf(sessions);
     }
@@ -65,8 +65,8 @@ public record Piece(long logTimeMillis, long versionFloor, List<Entry> entries, 
         out.putVarint(sessions.size()).putEach(sessions, out::put);
     }
 
-    static Piece read(ByteReader in) {
-        return new Piece(
+    static MergeChunk read(ByteReader in) {
+        return new MergeChunk(
                 in.getVarint(),
                 in.getVarint(),
                 in.getList(in.getCount(4), () -> new Entry(Fields.key(in), StoredValue.read(in))),
