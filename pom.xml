@@ -11,7 +11,7 @@
     <packaging>pom</packaging>
 
     <name>Elastickv</name>
-    <description>An elastic, strongly consistent key-value store to embed in a Java application.</description>
+    <description>An elastic, strongly consistent key-value store that is embedded in a Java application.</description>
     <url>${repository.url}</url>
 
     <licenses>
@@ -48,13 +48,14 @@
 
     <properties>
         <revision>0.1.0-SNAPSHOT</revision>
-        <!-- A placeholder until the project has a public repository; nothing is signed with it. -->
+        <!-- This URL is a placeholder until the project has a public repository. No artifact is signed with this
+             URL. -->
         <repository.url>https://elastickv.example/elastickv</repository.url>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
         <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
         <maven.compiler.release>17</maven.compiler.release>
         <maven.compiler.parameters>true</maven.compiler.parameters>
-        <!-- For a quick experiment: -Dmaven.compiler.failOnWarning=false -->
+        <!-- To allow warnings during a quick experiment, pass -Dmaven.compiler.failOnWarning=false. -->
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
 
         <!-- Libraries -->
@@ -78,21 +79,21 @@
         <protobuf.version>4.32.1</protobuf.version>
         <jcache.version>1.1.1</jcache.version>
         <junit4.version>4.13.2</junit4.version>
-        <!-- A release whose compliance tests are published. -->
+        <!-- The compliance tests of Bucket4j must be published for this version. -->
         <bucket4j.version>8.14.0</bucket4j.version>
-        <!-- The release whose compliance tests are published. -->
+        <!-- The compliance tests of ShedLock must be published for this version. -->
         <shedlock.version>6.6.1</shedlock.version>
-        <!-- As in Spring Boot 3. -->
+        <!-- These are the versions that Spring Boot 3 uses. -->
         <spring-framework.version>6.2.19</spring-framework.version>
         <spring-integration.version>6.5.10</spring-integration.version>
         <spring-session.version>3.5.7</spring-session.version>
         <jakarta-servlet.version>6.1.0</jakarta-servlet.version>
-        <!-- That of Spring Boot 3. -->
+        <!-- This is the Micrometer version that Spring Boot 3 uses. -->
         <micrometer.version>1.15.12</micrometer.version>
         <jackson-annotations.version>2.21</jackson-annotations.version>
         <jspecify.version>1.0.1</jspecify.version>
 
-        <!-- Tests. Lettuce 6 is the last line on Netty 4.1. -->
+        <!-- Test libraries. Lettuce 6 is the last major version that uses Netty 4.1. -->
         <jgroups.foreign.version>5.4.5.Final</jgroups.foreign.version>
         <junit.version>5.14.4</junit.version>
         <awaitility.version>4.3.0</awaitility.version>
@@ -103,7 +104,7 @@
         <jedis.version>7.5.3</jedis.version>
         <lettuce.version>6.8.2.RELEASE</lettuce.version>
 
-        <!-- What benchmarks/peers measures beside Elastickv. -->
+        <!-- The systems that benchmarks/peers compares with Elastickv. -->
         <rheakv.version>1.3.15.bugfix</rheakv.version>
         <hazelcast.version>5.7.0</hazelcast.version>
 
@@ -113,25 +114,26 @@
         <surefire.version>3.5.6</surefire.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
-        <!-- What Chronicle Map needs from the JVM: see docs of elastickv-embedded. -->
+        <!-- The JVM flags that Chronicle Map requires. See "JVM flags" in docs/embedding.md. -->
         <chronicle.jvmFlags>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED</chronicle.jvmFlags>
-        <!-- Options that older JVMs refuse to start with; set by the profile jdk-23-and-newer. -->
+        <!-- Older JVMs refuse to start with these flags, so only the profiles jdk-23-and-newer and newer-jdk use
+             them. -->
         <chronicle.newerJvmFlags>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</chronicle.newerJvmFlags>
         <chronicle.jvmFlags.extra/>
-        <!-- The same as manifest entries of the executable jars. -->
+        <!-- The same packages in the form of the Add-Opens manifest entry, for the executable jars. -->
         <manifest.addOpens>java.base/java.lang.reflect java.base/java.lang</manifest.addOpens>
 
         <test.jvmFlags>-Xmx1g -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvmFlags>
         <test.groups/>
-        <!-- The tests on virtual time: no clock but their own, so they share the processors with anything. -->
+        <!-- Simulation tests run on virtual time, so other load on the CPU cannot affect their results. -->
         <simulation.groups>simulation</simulation.groups>
         <simulation.forks>2</simulation.forks>
         <test.excludedGroups>soak,extended</test.excludedGroups>
         <test.timeoutSeconds>1200</test.timeoutSeconds>
-        <!-- Processes that share the unit tests; each chooses ports from a range of its own. With two of them on two processors
-             tests of failure detectors go without a processor for a second now and then. -->
+        <!-- The number of processes that run the unit tests. Each process chooses ports from its own range. With
+             two processes on two CPUs, the failure detector tests are occasionally starved of CPU for a second. -->
         <test.forks>1</test.forks>
-        <!-- They wait for timeouts and processes much of the time. -->
+        <!-- Integration tests can run in parallel, because they mostly wait for timeouts and for other processes. -->
         <it.forks>2</it.forks>
     </properties>
 
@@ -200,14 +202,16 @@
                 <artifactId>chronicle-map</artifactId>
                 <version>${chronicle-map.version}</version>
                 <exclusions>
-                    <!-- Reports usage over the network and writes to the user's home. -->
+                    <!-- This library is excluded, because it reports usage over the network and writes to the
+                         user's home directory. -->
                     <exclusion>
                         <groupId>net.openhft</groupId>
                         <artifactId>chronicle-analytics</artifactId>
                     </exclusion>
                 </exclusions>
             </dependency>
-            <!-- Chronicle Map's own dependencies disagree on these two: the newest of the versions asked for. -->
+            <!-- The dependencies of Chronicle Map request different versions of these two libraries. The newest
+                 requested version is used. -->
             <dependency>
                 <groupId>net.openhft</groupId>
                 <artifactId>chronicle-core</artifactId>
@@ -299,14 +303,16 @@
     </dependencyManagement>
 
     <dependencies>
-        <!-- Annotations only: provided and optional, so that no published library depends on them. -->
+        <!-- These libraries contain only annotations. They are provided and optional, so that no published module
+             depends on them. -->
         <dependency>
             <groupId>org.jspecify</groupId>
             <artifactId>jspecify</artifactId>
             <scope>provided</scope>
             <optional>true</optional>
         </dependency>
-        <!-- With "mvn test" other modules get the classes of elastickv-embedded before JGroups is shaded into them. -->
+        <!-- With "mvn test", other modules use the unshaded classes of elastickv-embedded, and therefore need
+             JGroups on the class path. -->
         <dependency>
             <groupId>org.jgroups</groupId>
             <artifactId>jgroups-raft</artifactId>
@@ -384,10 +390,13 @@
                     <configuration>
                         <showWarnings>true</showWarnings>
                         <compilerArgs>
-                            <!-- processing: no processor claims JUnit's annotations; classfile: annotations of
-                                 dependencies that are not on the class path; serial: nothing here is serialized;
-                                 try: resources held only for their close(). ArrayRecordComponent: keys and values are
-                                 byte arrays whose owner is documented; records that hold them are never compared. -->
+                            <!-- The disabled warnings, and the reasons:
+                                 processing: no annotation processor claims JUnit's annotations.
+                                 classfile: some dependencies use annotations that are not on the class path.
+                                 serial: the project does not use Java serialization.
+                                 try: some resources are declared only so that they are closed.
+                                 ArrayRecordComponent: keys and values are byte arrays with a documented owner, and
+                                 the records that hold them are never compared. -->
                             <arg>-Xlint:all,-processing,-classfile,-serial,-try</arg>
                             <arg>-XDcompilePolicy=simple</arg>
                             <arg>--should-stop=ifError=FLOW</arg>
@@ -416,7 +425,8 @@
                                     <arg>-XDcompilePolicy=simple</arg>
                                     <arg>--should-stop=ifError=FLOW</arg>
                                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                                    <!-- Tests live in @NullMarked packages but pass null on purpose. -->
+                                    <!-- NullAway is disabled, because tests are in @NullMarked packages but pass
+                                         null on purpose. -->
                                     <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode -Xep:NullAway:OFF -Xep:InlineMeSuggester:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF</arg>
                                 </compilerArgs>
                             </configuration>
@@ -577,7 +587,7 @@
         </pluginManagement>
 
         <plugins>
-            <!-- Writes the version into the poms that are installed. -->
+            <!-- Replaces the version property with the actual version in the installed POMs. -->
             <plugin>
                 <groupId>org.codehaus.mojo</groupId>
                 <artifactId>flatten-maven-plugin</artifactId>
@@ -650,7 +660,7 @@
     </build>
 
     <profiles>
-        <!-- JDK 17 decides: a newer javac has more kinds of warnings, which shall not fail the build. -->
+        <!-- Only the warnings of JDK 17 fail the build. A newer javac has additional kinds of warnings. -->
         <profile>
             <id>jdk-18-and-newer</id>
             <activation>
@@ -671,7 +681,8 @@
             </properties>
         </profile>
 
-        <!-- Runs the unit tests a second time, on the JDK (23 or newer) at newer.jdk.home; .ci/run finds one. -->
+        <!-- Runs the unit tests a second time, on the JDK (23 or newer) at newer.jdk.home. The script .ci/run looks
+             for such a JDK. -->
         <profile>
             <id>newer-jdk</id>
             <activation>
@@ -695,9 +706,11 @@
                                     <jvm>${newer.jdk.home}/bin/java</jvm>
                                     <argLine>${chronicle.jvmFlags} ${chronicle.newerJvmFlags} ${test.jvmFlags}</argLine>
                                     <reportsDirectory>${project.build.directory}/surefire-reports-newer-jdk</reportsDirectory>
-                                    <!-- One thread on virtual time: what a seed does is the same on every JDK. -->
+                                    <!-- Simulations are skipped. They run on one thread in virtual time, so a seed
+                                         behaves the same on every JDK. -->
                                     <excludedGroups>${test.excludedGroups},simulation</excludedGroups>
-                                    <!-- Likewise what uses no internals of the JDK. ContainerIT runs a whole cluster on each JDK. -->
+                                    <!-- Tests of code that uses no JDK internals are skipped too. ContainerIT runs
+                                         a whole cluster on each JDK. -->
                                     <excludes>
                                         <exclude>**/*$*</exclude>
                                         <exclude>%regex[.*/embedded/(architecture|history)/.*]</exclude>
@@ -718,7 +731,7 @@
             </modules>
         </profile>
 
-        <!-- Also the tests that do not fit into the time of CI. -->
+        <!-- Also runs the tests that are too slow for CI. -->
         <profile>
             <id>extended</id>
             <properties>
@@ -726,7 +739,7 @@
             </properties>
         </profile>
 
-        <!-- Only the long tests, those tagged "soak": hours, not minutes. -->
+        <!-- Runs only the tests tagged "soak", which take hours. -->
         <profile>
             <id>soak</id>
             <properties>
@@ -761,7 +774,8 @@
             <id>release</id>
             <properties>
                 <revision>0.1.0</revision>
-                <!-- A folder with the layout and the checksums of a repository; nothing is uploaded. -->
+                <!-- Deploys to a local folder with the layout and checksums of a Maven repository. Nothing is
+                     uploaded. -->
                 <altDeploymentRepository>release::file:${maven.multiModuleProjectDirectory}/target/release</altDeploymentRepository>
             </properties>
             <build>

@@ -18,7 +18,7 @@
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <module.name>io.elastickv.samples.spring</module.name>
         <maven.deploy.skip>true</maven.deploy.skip>
-        <!-- As in an application, Spring Boot decides on the versions. -->
+        <!-- Spring Boot manages the dependency versions, as in a real application. -->
         <enforcer.skip>true</enforcer.skip>
     </properties>
     <dependencies>
@@ -34,7 +34,7 @@
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-starter-actuator</artifactId>
         </dependency>
-        <!-- Spring Boot needs both in the jar, and the libraries' parent would leave them out. -->
+        <!-- Spring Boot needs both libraries in the jar, but the scopes in the parent POM would omit them. -->
         <dependency>
             <groupId>org.jspecify</groupId>
             <artifactId>jspecify</artifactId>

@@ -25,7 +25,9 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Forming a cluster, ending and restarting its nodes, and what is refused at the start. */
+/**
+ * Tests forming a cluster, stopping and restarting its nodes, and the conditions under which a node refuses to start.
+ */
 final class LifecycleIT {
 
     private static Bytes b(String text) {
@@ -137,14 +139,14 @@ final class LifecycleIT {
             assertThat(node.store().increment(b("n"), 41)).isEqualTo(41);
             assertThat(node.cluster().nodes()).extracting(NodeInfo::name).containsExactly("alone");
         }
-        // Alone it may come back elsewhere.
+        // The only node of a cluster may restart at a different address.
         try (ElastickvNode node =
                 builder.address("127.0.0.1", FreePorts.choose()).start()) {
             assertThat(node.store().increment(b("n"), 1)).isEqualTo(42);
         }
     }
 
-    /** As somebody who tries it out on one machine first, and then builds a cluster from it. */
+    /** Simulates a user who first tries a single node and later grows that node into a cluster. */
     @Test
     void aNodeThatWasAloneAndMovedTakesOthersIn(@TempDir Path directory) {
         List<Integer> ports = FreePorts.choose(3);
@@ -173,13 +175,14 @@ final class LifecycleIT {
             one.admin().setReplicationFactor(1, Duration.ofSeconds(60));
             one.admin().drainNode("second", Duration.ofSeconds(60));
         }
-        // It is alone again, and would go on alone if it were told to join others.
+        // The node is the only member again. If it were started with join(), it would keep running alone instead of
+        // joining.
         assertThatThrownBy(() -> first.join("127.0.0.1:" + ports.get(2)).start())
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("has the data of a cluster that this node is alone in");
     }
 
-    /** It has no seeds: only those that joined it can tell it that there is a cluster. */
+    /** The first node has no seeds, so it can learn about the cluster only from the nodes that joined it. */
     @Test
     void theFirstNodeOfAGrownClusterReturnsWithoutItsDirectory(@TempDir Path directory) {
         List<Integer> ports = FreePorts.choose(3);
@@ -222,8 +225,8 @@ final class LifecycleIT {
     }
 
     /**
-     * All machines were restarted, and the one without its disk is up first: nobody can tell it yet that there is a
-     * cluster.
+     * All machines restart, and the node that lost its disk starts first. No other node is running yet to inform it of
+     * the existing cluster.
      */
     @Test
     void aNodeLeavesTheEmptyClusterThatItFoundedWhenNobodyWasThere(@TempDir Path directory) {
@@ -273,7 +276,7 @@ final class LifecycleIT {
         }
     }
 
-    /** As in a task that was cancelled, or in a container that is being shut down. */
+    /** A thread can be interrupted in a cancelled task, or in a container that is shutting down. */
     @Test
     void anInterruptedThreadStartsAndClosesANode(@TempDir Path directory) {
         Elastickv builder = Elastickv.builder()
@@ -334,7 +337,7 @@ final class LifecycleIT {
                     .hasMessageContaining("" + port)
                     .hasMessageContaining("in use");
             other.close();
-            // Nothing of the failed start is left in the way.
+            // The failed start must leave nothing behind that blocks the next start.
             try (ElastickvNode node = builder.start()) {
                 node.store().put(b("k"), b("v"));
             }
@@ -369,7 +372,7 @@ final class LifecycleIT {
     @Test
     void refusesAStrangerToAFormedCluster() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(2).start()) {
-            // Both know each other; a third says that there are three.
+            // The two members know each other. A third node is configured with a cluster of three.
             cluster.awaitReady();
             List<String> seeds =
                     List.of(cluster.seeds().get(0), cluster.seeds().get(1), "127.0.0.1:" + FreePorts.choose());

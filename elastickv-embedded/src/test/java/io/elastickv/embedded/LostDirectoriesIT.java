@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * All nodes of a cluster are started again, some with empty directories, in any order and at any distance: whoever
- * remembers the data decides, however slowly it comes back, and nobody is ever told that a key is absent.
+ * Tests restarting all nodes of a cluster, some with empty directories, in any order and with any delay. The nodes that
+ * still have the data must prevail, however slowly they start. No read may report an existing key as absent.
  */
 @Tag("slow")
 @Tag("extended")
@@ -35,7 +35,7 @@ final class LostDirectoriesIT {
 
     private static final int NODES = 3;
 
-    /** So many that reading them takes longer than the others need to find each other. */
+    /** Enough keys that loading them takes longer than the other nodes need to find each other. */
     private static final int KEYS = 60_000;
 
     private static final int ROUNDS = 8;
@@ -98,7 +98,7 @@ final class LostDirectoriesIT {
         }
     }
 
-    /** The new cluster was made on purpose, and somebody has forgotten to stop all of the old one. */
+    /** The operator created the new cluster on purpose, but forgot to stop one node of the old cluster. */
     @Test
     void aForgottenNodeThatServesNobodyEndsNoNewCluster() {
         try (LocalCluster cluster = LocalCluster.builder().shards(2).startAndAwaitReady()) {
@@ -131,7 +131,10 @@ final class LostDirectoriesIT {
         }
     }
 
-    /** They ask only each other, so those that joined since have to tell them, even if they are up later. */
+    /**
+     * The founding nodes contact only each other. The nodes that joined later must inform them of the existing cluster,
+     * even if those nodes start later.
+     */
     @Test
     void allThatFormedTheClusterComeBackWithoutTheirDirectories() {
         List<Integer> ports = FreePorts.choose(5);
@@ -217,7 +220,7 @@ final class LostDirectoriesIT {
         }
     }
 
-    /** Each in its own time, as processes are. */
+    /** Starts each node after its own delay, as happens with separate processes. */
     private static void start(LocalCluster cluster, int[] delaysMillis) {
         List<CompletableFuture<?>> starts = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
@@ -262,8 +265,8 @@ final class LostDirectoriesIT {
     }
 
     /**
-     * Reads through whichever node is up, all the time: a key that was acknowledged may be out of reach, but not
-     * absent.
+     * Reads continuously through any running node. An acknowledged key may be unavailable, but must never be reported
+     * as absent.
      */
     private static final class Reader implements AutoCloseable {
 
@@ -289,7 +292,8 @@ final class LostDirectoriesIT {
                                     .as("key %s at %s", i % KEYS, node.name())
                                     .isPresent();
                         } catch (UnavailableException e) {
-                            // Not now, or never again: whatever it is, it is no wrong answer.
+                            // The node is temporarily or permanently unavailable. In either case, it returned no wrong
+                            // result.
                         }
                     }
                     TimeUnit.MILLISECONDS.sleep(5);

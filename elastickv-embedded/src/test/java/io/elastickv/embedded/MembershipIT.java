@@ -37,13 +37,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replicas that come and go, and members that lose their directories, under load and faults. */
-@SuppressWarnings("deprecation") // calls as programs of the first release do
+/** Tests adding and removing replicas, and members that lose their directories, under load and faults. */
+@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class MembershipIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    /** For a change that a partition may make impossible: longer than it takes to notice that, and an election. */
+    /** The timeout of a change that a partition may block. Longer than detecting the partition plus one election. */
     private static final Duration CHANGE = Duration.ofMillis(1_200);
 
     private static Bytes b(String text) {
@@ -73,7 +73,7 @@ final class MembershipIT {
         }
     }
 
-    /** Waits until every shard has all its replicas back, each of them with everything. */
+    /** Waits until every shard has all its replicas again, and every replica has caught up. */
     private static void awaitFullReplication(LocalCluster cluster, int shards, int copies) {
         for (int shard = 0; shard < shards; shard++) {
             int number = shard;
@@ -93,7 +93,7 @@ final class MembershipIT {
         }
     }
 
-    /** Reads the keys from each replica alone: all must have the same. Nothing may be written meanwhile. */
+    /** Reads the keys locally on each replica and asserts that the replicas agree. No writes may run concurrently. */
     private static void assertReplicasAreEqual(LocalCluster cluster, List<String> keys) {
         for (String key : keys) {
             Bytes bytes = b(key);
@@ -183,7 +183,7 @@ final class MembershipIT {
             awaitReplicas(cluster, 0, "n1", "n2", "n3");
             awaitFullReplication(cluster, 2, 3);
             assertReplicasAreEqual(cluster, registers(20));
-            // And the one that was removed can come back, with nothing of what it was.
+            // The removed node can be added again, and starts without its former state.
             view(cluster, 2).addReplica(0, "n0", PATIENCE);
             view(cluster, 2).removeReplica(0, "n2", PATIENCE);
             awaitReplicas(cluster, 0, "n0", "n1", "n3");
@@ -203,7 +203,7 @@ final class MembershipIT {
             assertThat(next).isNotEqualTo(leader);
             load.awaitProgress(50);
             load.stopAndVerify("leader " + leader + " removed itself");
-            // Nothing is left of it on the disk.
+            // The removed replica leaves no files on disk.
             Awaitility.await()
                     .atMost(PATIENCE)
                     .until(() -> !Files.exists(
@@ -269,7 +269,7 @@ final class MembershipIT {
             cluster.restart(2);
             cluster.restart(3);
             cluster.awaitReady();
-            // The one that was removed while it was down hears of it from the leader.
+            // The leader notifies the replica that was removed while its node was down.
             view.addReplica(0, "n2", PATIENCE);
             awaitFullReplication(cluster, 1, 3);
         }
@@ -303,7 +303,8 @@ final class MembershipIT {
                     log.add("cut off " + first + " and the next");
                 } else if (round % 3 == 2) {
                     cluster.heal();
-                    // How much is answered during a partition depends on what it cuts off; after it, everything is.
+                    // Progress during a partition depends on which nodes are cut off. After the partition, all requests
+                    // succeed.
                     load.awaitProgress(50);
                 }
                 log.add((add ? "add " : "remove ") + node + " of shard " + shard + " through " + through);
@@ -324,7 +325,7 @@ final class MembershipIT {
             assertLinearizable(history, seed, 100);
             for (int shard = 0; shard < shards; shard++) {
                 int number = shard;
-                // Whatever was begun comes to its end.
+                // Every membership change that was started must finish.
                 Awaitility.await()
                         .atMost(PATIENCE)
                         .untilAsserted(() -> assertThat(view(cluster, 0).replicas(number, Duration.ofSeconds(5)))
@@ -360,7 +361,7 @@ final class MembershipIT {
             assertReplicasAreEqual(cluster, registers(12));
             assertThat(view(cluster, 2).clusterId()).isEqualTo(clusterId);
             view(cluster, 1).shards().forEach(shard -> assertThat(shard.epoch()).isGreaterThan(epochs.get(shard.id())));
-            // Everybody forgets and is told anew; what was known of the lost directory is known still.
+            // A restart of all nodes clears their memory. The cluster must still know about the lost directory.
             for (int i = 0; i < 3; i++) {
                 cluster.stop(i);
             }
@@ -433,7 +434,7 @@ final class MembershipIT {
                 cluster.crash(1);
                 cluster.wipe(1);
                 cluster.restart(1);
-                // In the middle of it, or near.
+                // The next wipe comes at a random time during or shortly after the replacement.
                 load.awaitProgress(20 + random.nextInt(200));
             }
             cluster.awaitReady(PATIENCE);
@@ -454,8 +455,8 @@ final class MembershipIT {
             for (int round = 0; round < 2; round++) {
                 load.awaitProgress(30);
                 cluster.crash(round);
-                // Of others two of three replicas may be gone now, the one on the lost member among them: they have to
-                // wait.
+                // Other shards may have lost two of three replicas, including the replica on the lost member. Those
+                // shards must wait.
                 cluster.awaitLeaderOf(0);
                 cluster.restart(round);
             }
@@ -467,7 +468,7 @@ final class MembershipIT {
         }
     }
 
-    /** Nobody tells it who leads instead. */
+    /** The client is not notified of a successor to the leader that stepped down. */
     @Test
     void whoHasNoReplicaLearnsThatALeaderHasGivenUp() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(3).shards(6).startAndAwaitReady()) {
@@ -512,7 +513,10 @@ final class MembershipIT {
         }
     }
 
-    /** Its data directory tells that two of the first members lost theirs, and nothing of those that followed them. */
+    /**
+     * The node's data directory records that two of the original members lost their directories, but has no record of
+     * their successors.
+     */
     @Test
     void whoKnowsOnlyLostReplicasNamesTheNodesThatMayHaveOthers() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(4).shards(1).startAndAwaitReady()) {

@@ -16,17 +16,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Deployments that restart one node after the other, as an orchestrator does whose nodes have no lasting disks. */
+/**
+ * Tests deployments that restart one node at a time, as an orchestrator does with nodes that have no persistent disks.
+ */
 @Tag("slow")
 class RollingRestartIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    /** As long as an orchestrator waits for a probe. */
+    /** The timeout of an orchestrator's probe. */
     private static final Duration PROBING = Duration.ofSeconds(1);
 
     private static final int KEYS = 2_000;
 
-    /** What the deployment waits for before it goes on with the next node. */
+    /** The condition that the deployment waits for before it restarts the next node. */
     enum Gate {
         AWAIT_READY {
             @Override
@@ -106,7 +108,9 @@ class RollingRestartIT {
         }
     }
 
-    /** Or a load balancer would send nothing to anybody until there is another one. */
+    /**
+     * If the other nodes reported "not ready", a load balancer would stop all traffic until a new leader is elected.
+     */
     @Test
     void theOthersStayReadyWhileALeaderIsMissing() {
         try (LocalCluster cluster = LocalCluster.builder()

@@ -215,7 +215,7 @@ final class TlsFilesTest {
         assertThat(contexts.get()).isNotSameAs(first).isSameAs(contexts.get());
     }
 
-    /** Nodes of all versions have to derive the same one. */
+    /** Nodes of all versions must derive the same key from a secret. */
     @Test
     void theKeyOfASecretStays() throws GeneralSecurityException {
         assertThat(HexFormat.of()

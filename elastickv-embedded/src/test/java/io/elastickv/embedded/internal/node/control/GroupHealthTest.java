@@ -43,7 +43,7 @@ class GroupHealthTest {
         assertThat(health.needed("n3")).as("it is not missed more than now").isNull();
     }
 
-    /** A leader goes on without it, and a new one does not even know what it had. */
+    /** A leader continues without the missing replica, and a new leader does not even know that replica's progress. */
     @Test
     void whoIsGoneIsNotSaidToCatchUp() {
         for (long match : new long[] {8, 0}) {
@@ -54,7 +54,7 @@ class GroupHealthTest {
         }
     }
 
-    /** Or traffic would be taken from the nodes that are left when one dies. */
+    /** Otherwise, the failure of one node would also take the remaining nodes out of the load balancer. */
     @Test
     void aNodeIsReadyWhateverBecomesOfTheOthers() {
         GroupHealth health = of(3, leader(10), follower("n2", true, 10, 10, 5), follower("n3", true, 0, 10, 9_000));
@@ -73,7 +73,7 @@ class GroupHealthTest {
         assertThat(health.missing("n2")).isNull();
     }
 
-    /** After all nodes were restarted nobody knows at first how much was acknowledged. */
+    /** After all nodes have restarted, no node initially knows which entries were committed. */
     @Test
     void whatANewLeaderHasNotCommittedYetCountsToo() {
         ReplicaInfo leader = new ReplicaInfo("n1", true, true, 10, 0, Duration.ZERO);
@@ -82,7 +82,7 @@ class GroupHealthTest {
         assertThat(health.missing("n3")).isNotNull();
     }
 
-    /** The one that was lost counts for the majority until it is removed, and so does the new one. */
+    /** The lost replica counts towards the size of the majority until it is removed, and so does the new replica. */
     @Test
     void aReplicaThatIsMadeAnewDoesNotCountBeforeTheLostOneHasGone() {
         ReplicaInfo lost = follower("n3", true, 0, 10, 9_000);
