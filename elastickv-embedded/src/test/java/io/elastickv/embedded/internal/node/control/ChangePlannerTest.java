@@ -200,7 +200,10 @@ class ChangePlannerTest {
         assertThat(ChangePlanner.remove(sight(formed()), "n3")).isEqualTo(new Change(new Remove("n3@c")));
     }
 
-    /** Whatever happens in between: once nothing is lost any more, repair ends with as many voters as there were. */
+    /**
+     * After any sequence of events, once no more directories are lost, the repair must finish with the original number
+     * of voters.
+     */
     @Test
     void repairComesToAnEndFromWhereverItIs() {
         for (long seed = 0; seed < 2_000; seed++) {

@@ -68,7 +68,7 @@ class FormationTest {
         return new ClusterLayout(members, 8, 3);
     }
 
-    /** A node that forms, and the questions it has asked. */
+    /** A node that is forming a cluster, and the requests that it has sent. */
     private static final class Forming {
         final Map<PeerAddress, RpcCallback> asked = new HashMap<>();
         final Map<PeerAddress, Hello> questions = new HashMap<>();
@@ -79,7 +79,7 @@ class FormationTest {
         int givenUp;
         final Formation formation;
 
-        /** One that has listened for long enough. */
+        /** Creates a node that has already completed its listening period. */
         Forming(Hello self) {
             this(self, 1 + Formation.LISTENING_POLLS);
         }
@@ -154,7 +154,10 @@ class FormationTest {
         assertThat(other.outcomes()).isZero();
     }
 
-    /** It joined later, so it is no seed, but it looks for the members that it knows. */
+    /**
+     * The node that remembers the cluster joined later and is therefore not a seed, but it contacts the members that it
+     * knows.
+     */
     @Test
     void nobodyFormsAClusterWhileSomebodyElseRemembersIt() {
         Forming node = new Forming(hello(1), 1);
@@ -197,7 +200,7 @@ class FormationTest {
         node.callers.addAll(List.of(address(8), address(9)));
         node.formation.poll();
         node.answer(hello(9, "n9", "id9", new ClusterLayout(List.of(new Member("n9", "h", 7809, "id9")), 8, 3)));
-        // One of this name somewhere else.
+        // The other cluster has a member with the same name at a different address.
         node.answer(hello(8, "n8", "id8", new ClusterLayout(List.of(new Member("n1", "other", 7801, "id")), 8, 3)));
         node.answer(hello(2));
         node.answer(hello(3));
@@ -248,7 +251,7 @@ class FormationTest {
         return new Hello("n" + i, "id" + i, false, address(i), shards, replicationFactor, seeds, null);
     }
 
-    /** What it waits for once {@code wrong} has answered in the place of the third node. */
+    /** Returns the reason why formation is waiting after {@code wrong} has replied instead of the third node. */
     private static String problem(Hello wrong) {
         Forming node = new Forming(hello(1));
         node.answer(hello(2));
@@ -362,7 +365,7 @@ class FormationTest {
                 .contains("address = h:7809", "knows node n1 at h:7801");
     }
 
-    /** Its replicas are on others: it can only join like a new one. */
+    /** The member's replicas have moved to other nodes, so it can return only by joining as a new node. */
     @Test
     void aMemberThatWasGivenUpIsToldSo() {
         ClusterLayout formed = layout("id1", "id2", "id3");
