@@ -45,6 +45,14 @@ final class MemoryGuardTest {
     }
 
     @Test
+    void watchHistoryOnTheHeapGivesWayToReplicas() {
+        MemoryGuard onHeap = new MemoryGuard("n", 1_000, () -> 700, null);
+        onHeap.setDroppableBytes(200);
+        assertThat(onHeap.room().heap().freeBytes()).isEqualTo(500);
+        assertThat(onHeap.headroomBytes()).isEqualTo(300);
+    }
+
+    @Test
     void theLeastLimitOfAllControlGroupsCounts(@TempDir Path root) throws IOException {
         ProcessMemory process = new ProcessMemory(root);
         assertThat(process.limitBytes()).isEqualTo(ProcessMemory.UNLIMITED);

@@ -96,7 +96,7 @@ public record HeldReplicas(
         return with(shard, key, splitOrigins);
     }
 
-    /** Returns a copy with an added replica of the shard that {@code birth} describes. */
+    /** Returns a copy with an added replica of the shard that {@code origin} describes. */
     public HeldReplicas with(SplitOrigin origin, ReplicaKey key) {
         if (!origin.isSplitOff()) {
             return with(origin.shard(), key);

@@ -139,7 +139,7 @@ public final class LocalReplicas {
         try {
             while (!left.isEmpty()) {
                 List<Integer> wave = left.stream()
-                        .filter(shard -> !left.contains(register.birth(shard).parent()))
+                        .filter(shard -> !left.contains(register.origin(shard).parent()))
                         .toList();
                 if (wave.isEmpty()) {
                     throw new IllegalStateException("shards " + left + " were split off from one another");
@@ -183,7 +183,7 @@ public final class LocalReplicas {
      * applied the split yet, or the parent skipped the split by installing a later snapshot.
      */
     private boolean isYetToBegin(int shard) {
-        return register.birth(shard).isSplitOff() && register.isUnwritten(shard) && !factory.hasCheckpoint(shard);
+        return register.origin(shard).isSplitOff() && register.isUnwritten(shard) && !factory.hasCheckpoint(shard);
     }
 
     private synchronized void createChild(int shard) {
@@ -223,7 +223,7 @@ public final class LocalReplicas {
      * @throws IllegalArgumentException if the replica cannot be created at present; the message gives the reason
      */
     public synchronized ReplicaKey create(int shard, ReplicaKey key, @Nullable SplitOrigin requestedOrigin) {
-        SplitOrigin origin = register.isOpen() ? register.birth(shard, requestedOrigin) : null;
+        SplitOrigin origin = register.isOpen() ? register.origin(shard, requestedOrigin) : null;
         if (origin == null) {
             throw new IllegalArgumentException("there is no shard " + shard);
         }

@@ -93,15 +93,15 @@ final class ReplicaRegister {
      * order. Returns null if none of them has it.
      */
     @Nullable
-    SplitOrigin birth(int shard, @Nullable SplitOrigin requestedOrigin) {
+    SplitOrigin origin(int shard, @Nullable SplitOrigin requestedOrigin) {
         SplitOrigin origin = formed.get(shard);
         origin = origin == null ? held().splitOrigins().get(shard) : origin;
         return origin == null ? requestedOrigin : origin;
     }
 
     /** Returns the split origin of a shard that has a local replica. */
-    SplitOrigin birth(int shard) {
-        SplitOrigin origin = birth(shard, null);
+    SplitOrigin origin(int shard) {
+        SplitOrigin origin = origin(shard, null);
         if (origin == null) {
             throw new IllegalStateException("shard " + shard
                     + ": the data directory has a replica, but the shard is not in the layout and has no split origin");
@@ -186,7 +186,7 @@ final class ReplicaRegister {
      * @param handed the state that the local parent hands over, or null if there is none
      */
     ShardFactory.Request request(int shard, SplitOffs.@Nullable Handed handed) {
-        SplitOrigin origin = birth(shard);
+        SplitOrigin origin = origin(shard);
         String member = MemberId.of(self, Objects.requireNonNull(key(shard)).text());
         // A child without its initial state must not consider itself an initial member, because the initial members can
         // elect a leader among themselves.

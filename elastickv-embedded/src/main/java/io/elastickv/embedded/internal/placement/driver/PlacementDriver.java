@@ -148,7 +148,7 @@ public final class PlacementDriver {
      */
     public long request(Request request, long now) throws RefusedException, CatalogException {
         load(now);
-        DriverContext context = scene(now);
+        DriverContext context = newContext(now);
         CatalogEdit edit = state.edit();
         RequestHandler requests = new RequestHandler(context, edit);
         Changes changes = new Changes();
@@ -188,7 +188,7 @@ public final class PlacementDriver {
      */
     public DryRun plan(long now) throws CatalogException {
         load(now);
-        DriverContext context = scene(now);
+        DriverContext context = newContext(now);
         Views views = new Views(context, observations.sizes());
         OperationChecks checks = new OperationChecks(context);
         Plan self = admitted(planForSelf(views, now), checks);
@@ -247,7 +247,7 @@ public final class PlacementDriver {
         final List<String> decided = new ArrayList<>();
     }
 
-    private DriverContext scene(long now) {
+    private DriverContext newContext(long now) {
         return new DriverContext(state, observations.members(), observations.nodes(), actions, settings, period, now);
     }
 
@@ -307,7 +307,7 @@ public final class PlacementDriver {
                 load(now);
             }
             Changes changes = new Changes();
-            CatalogEdit edit = stepRunner.pass(scene(now), changes);
+            CatalogEdit edit = stepRunner.pass(newContext(now), changes);
             if (edit.isEmpty()) {
                 return;
             }
@@ -316,7 +316,7 @@ public final class PlacementDriver {
     }
 
     private boolean begin(long now) throws CatalogException {
-        DriverContext context = scene(now);
+        DriverContext context = newContext(now);
         Views views = new Views(context, observations.sizes());
         List<Plan.Step> steps = new ArrayList<>(planForSelf(views, now).operations());
         Plan plan = Planner.plan(views.shards(), observations.loads(), now);
@@ -350,7 +350,7 @@ public final class PlacementDriver {
 
     /** Updates the catalog from the observed state of the nodes, and cleans up groups that are not in the catalog. */
     private void housekeep(long now) throws CatalogException {
-        DriverContext context = scene(now);
+        DriverContext context = newContext(now);
         CatalogEdit edit = state.edit();
         Changes changes = new Changes();
         Map<String, NodeState> gone = new TreeMap<>();
