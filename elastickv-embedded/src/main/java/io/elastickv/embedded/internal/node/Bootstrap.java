@@ -148,7 +148,8 @@ final class Bootstrap {
         router.onChange(table -> membership.members().publishRoutes());
         membership.members().open(formed, router::route);
         List<Claim> claims = new ArrayList<>(CatalogFollower.claims(known, membership.members()));
-        // The logs may contain splits that the saved copy of the catalog lacks.
+        // The saved copy of the catalog may lack splits that the replicas' logs contain. The router therefore also
+        // receives the slots that each local replica owns according to its log.
         created.forEach(host -> claims.addAll(ownClaims(host)));
         router.open(claims, loopOf);
         membership.members().publishRoutes();

@@ -134,7 +134,8 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 channel::isConnected,
                 config.calls().maxOperations(),
                 config.calls().maxOperationBytes());
-        // If a route is stale, send this node's status. Peers with a newer catalog respond with their changes.
+        // When the router finds an outdated route, this node sends its status to its peers. The status contains the
+        // node's catalog revision, so peers with a newer catalog respond, and this node then fetches their changes.
         Throttle asksOthers = new Throttle(this::broadcastStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
         Coordinators coordinators = new Coordinators(config.wallMillis());
@@ -371,7 +372,10 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         }
     }
 
-    /** If two processes run with copies of the same directory, stops the process whose address has changed. */
+    /**
+     * Handles the discovery of another process that runs with a copy of this node's data directory. Stops this node if
+     * its address differs from the address that the cluster has recorded for it, because this node is then the copy.
+     */
     @Override
     public void duplicateNodeSeen(PeerAddress twin) {
         ClusterLayout layout = membership.layout();
@@ -387,8 +391,8 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     }
 
     /**
-     * Logs at INFO level only if a member is lost or returns. Members that connect at startup and clients that come and
-     * go are routine.
+     * Logs that a peer has become reachable or unreachable. The INFO level is used only when a cluster member becomes
+     * unreachable or returns. Members that connect at startup and clients that come and go are routine.
      */
     private void logReachability(String peer, boolean reachable) {
         ClusterLayout layout = membership.layout();

@@ -26,21 +26,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the watch history of this node's replicas within the node's memory and maximum age (ADR 0035). History is
- * replicated state, so this class drops nothing itself. It sends commands to the shards, from followers as well as from
- * leaders. Runs on the node's control thread.
+ * Limits the watch history of this node's replicas, so that the history fits into the node's memory and does not exceed
+ * the maximum age (ADR 0035). The watch history is the list of recent changes that a shard keeps for its watchers. The
+ * history is replicated state, so this class does not delete anything directly. Instead, it sends commands to the
+ * shards, whether the local replica is a leader or a follower. Runs on the node's control thread.
  */
 final class HistoryKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(HistoryKeeper.class);
     private static final long POLL_MILLIS = 100;
 
-    /** The pause after a command, unless the next command lowers the limit further. */
+    /**
+     * The minimum time between two commands to the same shard. A command that lowers the history's size limit is sent
+     * without this pause.
+     */
     private static final long PAUSE_NANOS = 1_000_000_000L;
 
-    /** A follower requests an expiry later than the leader, whose command usually makes the request unnecessary. */
+    /**
+     * How much longer than the leader a follower waits before it requests the removal of expired history. The leader's
+     * command usually arrives first and makes the follower's request unnecessary.
+     */
     private static final long FOLLOWER_DELAY_MILLIS = 3_000;
 
-    /** The nodes of one JVM share its memory, so they also share the budget. */
+    /**
+     * The instances of all nodes in this JVM. These nodes share the JVM's memory, so they also share one memory budget
+     * for watch history.
+     */
     private static final Set<HistoryKeeper> IN_THIS_JVM = Collections.newSetFromMap(new WeakHashMap<>());
 
     private record Watched(ShardHost host, Feeds.Usage usage, HistoryLimits limits) {}
@@ -117,7 +127,9 @@ final class HistoryKeeper {
             if (canLimit) {
                 limit(shard, slot, route.replicas(), budget.shareBytes(shard.limits.slots(), allSlots, shards.size()));
             } else if (isDue(shard, shard.usage.nextExpiryMillis())) {
-                // In every cluster version, a shard removes its expired watch registrations after any write command.
+                // The command that limits the history is not available before cluster version 3. In every version,
+                // however, a shard removes its expired watch registrations after any write command. This empty eviction
+                // serves only to trigger that removal.
                 send(shard.host, slot, new Command.EvictExpired(List.of()), LimitHistory.UNLIMITED);
             }
         }
@@ -126,7 +138,7 @@ final class HistoryKeeper {
     private void limit(Watched shard, int slot, List<String> replicas, long shareBytes) {
         String self = context.config().name();
         if (!replicas.contains(self)) {
-            return; // The voters would remove the limit of a replica that is still catching up.
+            return; // The local replica is not a voter yet. The voters would remove any limit that this node set.
         }
         long maxAgeMillis = context.config().storage().watchHistoryMaxAge().toMillis();
         Map<String, Long> limits = shard.limits.bytesByNode();
@@ -145,7 +157,10 @@ final class HistoryKeeper {
         return wallMillis.getAsLong() + shard.host.group().clockAheadMillis() - delayMillis >= logMillis;
     }
 
-    /** Sends a command once. If the command fails, a later check finds the same reason to send it again. */
+    /**
+     * Sends a command without retrying. If the command fails, the condition that caused it persists, so a later
+     * periodic check sends the command again.
+     */
     private void send(ShardHost host, int slot, Command command, long maxBytes) {
         long nowNanos = System.nanoTime();
         Sent last = lastSent.get(host);

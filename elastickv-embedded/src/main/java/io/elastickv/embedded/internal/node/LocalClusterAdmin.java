@@ -151,11 +151,12 @@ final class LocalClusterAdmin implements ClusterAdmin {
             if (leader != null) {
                 Answer answer = control.change(leader, change, deadlineNanos);
                 if (answer == null) {
-                    // At the deadline, an earlier answer is more informative.
+                    // If the request only ran into the deadline, keep the problem from an earlier answer, because that
+                    // problem makes a more informative error message.
                     if (!begun || System.nanoTime() - deadlineNanos < 0) {
                         problem = "node " + leader + " did not answer as the shard's leader";
                     }
-                    begun = true; // The leader may have started the change.
+                    begun = true; // The leader may have started the change even though it did not answer.
                 } else {
                     switch (answer.state()) {
                         case DONE -> {

@@ -190,7 +190,10 @@ final class LocalClusterView implements ClusterView {
         return outage == null ? found : new Readiness(node, List.of(outage), found.needed());
     }
 
-    /** Returns why every call through this node fails although the node may have all its data, or null. */
+    /**
+     * Returns the reason why every request through this node fails, or null if there is no such outage. An outage is
+     * possible even if all of the node's replicas are complete.
+     */
     private @Nullable String outage() {
         String reason = failure.get();
         if (reason != null) {
@@ -268,7 +271,8 @@ final class LocalClusterView implements ClusterView {
         events.add(listener);
         String reason = failure.get();
         if (reason != null) {
-            // A listener that subscribes after the failure would otherwise miss this essential event.
+            // The node has already failed. Send the failure event to the new listener, which would otherwise never
+            // receive it.
             events.fireTo(listener, new ClusterEvent.NodeFailed(reason));
         }
     }

@@ -43,8 +43,8 @@ public final class Callbacks {
     }
 
     /**
-     * Returns the executor that calls watch subscribers. It has separate batches, so that a slow subscriber does not
-     * delay the completion of a future.
+     * Returns the executor that calls watch subscribers. This executor batches its tasks separately from the completion
+     * of futures, so that a slow subscriber does not delay a future.
      */
     public Executor listening() {
         return listening::add;
@@ -58,12 +58,18 @@ public final class Callbacks {
         return own::add;
     }
 
-    /** Returns an executor like {@link #own}, with separate batches for functions on keys, which may be slow. */
+    /**
+     * Returns the executor for the application's functions on keys. Like {@link #own}, it uses the node's threads. It
+     * batches its tasks separately, because a function may be slow.
+     */
     public Executor functions() {
         return functions::add;
     }
 
-    /** Schedules the periodic checks that run callbacks which are stuck in a batch or were dropped. */
+    /**
+     * Schedules the periodic checks for callbacks that have not run. The checks run the callbacks that are stuck behind
+     * a slow callback in the same batch, and those that the application's executor dropped.
+     */
     public void begin(NodeThreads threads) {
         List.of(completing, listening, own, functions).forEach(batcher -> threads.every(HELP_MILLIS, batcher::help));
         if (chosen != null) {

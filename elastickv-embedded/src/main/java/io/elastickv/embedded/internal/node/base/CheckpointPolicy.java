@@ -1,15 +1,15 @@
 package io.elastickv.embedded.internal.node.base;
 
 /**
- * Determines when checkpoints are written. By default, a group writes at least as many bytes to the log as its state
- * holds before it writes the next checkpoint. The checkpoint cost per write therefore does not grow with the state, and
+ * Determines when checkpoints are written. By default, a group's next checkpoint is due once the group has written as
+ * many bytes to the log as its state holds. The checkpoint cost per write therefore does not grow with the state, and
  * the log that a restart replays stays proportional to the state.
  *
  * @param minimumBytes the minimum number of bytes that a group writes to the log between two checkpoints
  * @param stateRatio the amount of log that makes a checkpoint due, as a multiple of the size of the group's state
- * @param logLimitBytes the size limit of the node's log. If the log exceeds both this limit and the size that its
- *     groups need according to {@code stateRatio}, the groups that pin the oldest part of the log write a checkpoint,
- *     however little they have logged.
+ * @param logLimitBytes the size limit of the log that all groups of the node share. If {@code stateRatio} allows the
+ *     groups more log in total, that larger size is the limit. When the log exceeds the limit, the groups that still
+ *     need its oldest part write a checkpoint, however little they have logged.
  * @param retained the number of checkpoints that a group keeps; the log reaches back to the oldest of them
  */
 public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLimitBytes, int retained) {

@@ -12,7 +12,10 @@ public final class DutyCycle {
      */
     private static final long STRETCH_NANOS = 1_000_000;
 
-    /** A step that took very long was blocked rather than busy, and must not delay the job as long again. */
+    /**
+     * The maximum length of a pause. A step that took very long was probably blocked rather than busy, and a
+     * proportional pause after that step would delay the job needlessly.
+     */
     private static final long MAX_PAUSE_NANOS = 1_000_000_000;
 
     private final LongSupplier nanos;

@@ -16,7 +16,10 @@ final class EssentialTasks {
     private final PeriodicTasks tasks = new PeriodicTasks(() -> false);
     private final AtomicBoolean running = new AtomicBoolean();
 
-    /** Adds a task, and returns the form of the task that the control thread must run. The two runs never overlap. */
+    /**
+     * Adds a task for the second thread, and returns a wrapper of the task for the control thread to run. The wrapper
+     * holds a lock, so the two threads never run the task at the same time.
+     */
     Runnable add(long millis, Runnable task) {
         Object lock = new Object();
         Runnable exclusive = () -> {
@@ -31,7 +34,8 @@ final class EssentialTasks {
     /** Runs the tasks on {@code executor} while {@code condition} holds, unless they are already running there. */
     void runWhile(BooleanSupplier condition, Executor executor) {
         executor.execute(() -> {
-            // The outer loop covers a condition that becomes true again just before the flag is cleared.
+            // The condition may become true again after the inner loop ends but before the running flag is cleared. No
+            // other thread takes over in that case, so the outer loop checks the condition again.
             while (condition.getAsBoolean() && running.compareAndSet(false, true)) {
                 try {
                     while (condition.getAsBoolean()) {

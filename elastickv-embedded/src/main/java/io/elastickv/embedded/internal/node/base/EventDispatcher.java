@@ -68,7 +68,8 @@ public final class EventDispatcher {
     }
 
     /**
-     * Empties the queue. Only the caller that found the queue empty starts this method, so it never runs concurrently.
+     * Empties the event queue, and delivers the events to the listeners if {@code tell} is true. This method never runs
+     * concurrently, because only the thread that adds an event to an empty queue starts it.
      */
     private void drain(boolean tell) {
         int left;

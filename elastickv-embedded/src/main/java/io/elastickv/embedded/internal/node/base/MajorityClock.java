@@ -6,22 +6,28 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A wall clock that follows the majority of the members, in milliseconds since 1970. It returns this node's time if
- * that time is the median of all known clocks or is close to the median. Otherwise it returns the median, using the
- * earlier of the two middle clocks if their number is even. A single wrong clock therefore does not expire keys early,
- * even on a leader.
+ * A wall clock that follows the majority of the cluster's members, in milliseconds since 1970. If this node's time is
+ * close to the median of all known clocks, the clock returns this node's time. Otherwise it returns the median. With an
+ * even number of clocks, the median is the earlier of the two middle clocks. A single wrong clock therefore does not
+ * expire keys early, even on a leader.
  *
  * <p>The other members' clocks are stored as offsets from a monotonic clock, so a jump of this node's wall clock is
  * detected immediately. Thread-safe.
  */
 public final class MajorityClock implements LongSupplier {
 
-    /** Correctly set clocks differ by less than this tolerance, and so do the delays of status messages. */
+    /**
+     * The maximum difference from the median at which this node's clock is still trusted. The differences between
+     * correctly set clocks and the delays of status messages are both smaller than this value.
+     */
     private static final long TOLERANCE_MILLIS = 1_000;
 
     private static final long FAR = Long.MAX_VALUE / 4;
 
-    /** The range in which this node's clock is the median, as offsets from the monotonic clock in milliseconds. */
+    /**
+     * The two readings of other members' clocks between which this node's clock must lie to be the median. Both are
+     * offsets from the monotonic clock, in milliseconds.
+     */
     private record Bounds(long earlier, long later) {}
 
     private final LongSupplier own;

@@ -12,7 +12,7 @@ final class PeriodicTasks {
 
     static final long BEAT_MILLIS = 100;
 
-    /** The number of timer beats between two runs of a replica maintenance task while the node is idle. */
+    /** The number of timer ticks between two runs of a replica maintenance task while the node is idle. */
     private static final long IDLE_BEATS = 10;
 
     private record Task(long beats, long idleBeats, Runnable body) {}
@@ -26,13 +26,16 @@ final class PeriodicTasks {
         this.idle = idle;
     }
 
-    /** Adds a task that runs every {@code millis} milliseconds, rounded up to whole beats. The task must not throw. */
+    /**
+     * Adds a task that runs every {@code millis} milliseconds, rounded up to a whole number of timer ticks. The task
+     * must not throw.
+     */
     void add(long millis, boolean slowerWhenIdle, Runnable task) {
         long beats = (millis + BEAT_MILLIS - 1) / BEAT_MILLIS;
         tasks.add(new Task(beats, slowerWhenIdle ? Math.max(beats, IDLE_BEATS) : beats, task));
     }
 
-    /** Advances the timer by one beat and runs the tasks that are due. */
+    /** Advances the timer by one tick and runs the tasks that are due. */
     void beat() {
         beat++;
         boolean isIdle = idle.getAsBoolean();

@@ -102,7 +102,9 @@ public final class Checkpointer {
     public void request(int groupId) {
         synchronized (this) {
             if (running != null && running.groupId() == groupId) {
-                awaited = true; // The caller repeats its request if this checkpoint turns out to be too old.
+                // The group's checkpoint is already being written, so no new one is queued. If that checkpoint turns
+                // out to be too old, the caller repeats its request.
+                awaited = true;
                 return;
             }
         }
@@ -170,7 +172,11 @@ public final class Checkpointer {
         }
     }
 
-    /** Returns the pause factor for the most urgent group. A checkpoint that a caller waits for is the most urgent. */
+    /**
+     * Returns how long the checkpoint writer should pause, as a multiple of its working time. The group that needs a
+     * checkpoint most urgently determines the result. A checkpoint that a caller is waiting for has the highest
+     * urgency.
+     */
     private int pauses(Collection<ReplicaGroup> all, Set<Integer> pressing) {
         double most = awaited ? Double.MAX_VALUE : 0;
         for (ReplicaGroup group : all) {
@@ -181,7 +187,10 @@ public final class Checkpointer {
         return CheckpointPolicy.pauses(most);
     }
 
-    /** Returns whether the log exceeds both the configured limit and the size that its groups need. */
+    /**
+     * Returns whether the node's log exceeds both the configured limit and the amount of log that the groups normally
+     * write between their checkpoints.
+     */
     private boolean logIsTooLarge(Collection<ReplicaGroup> all) {
         long size = log.sizeBytes();
         if (size <= policy.logLimitBytes()) {
@@ -236,7 +245,8 @@ public final class Checkpointer {
         }
         boolean nothingNew =
                 !status.checkpoints().isEmpty() && status.checkpoints().get(0).index() >= status.appliedIndex();
-        if (nothingNew && !wanted) { // A request overrides this, because the existing checkpoint may be corrupt.
+        // An explicit request gets a new checkpoint anyway, because the existing one may be corrupt.
+        if (nothingNew && !wanted) {
             return 0;
         }
         double outgrown = status.bytesSinceCheckpoint() / (double) policy.dueBytes(newestBytes(status));

@@ -109,8 +109,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     @Override
     public Capture capture(long index, long term, Configuration configuration) {
         if (!machine.unsafeChildren().isEmpty()) {
-            // A replica that restarts from this checkpoint would not replay the split, so it could not recreate the
-            // children.
+            // A shard that was split off from this one has no checkpoint yet, so only a replay of the split can restore
+            // that child after a crash. A restart from a new checkpoint of this shard would skip the split.
             throw new IllegalStateException(GroupName.of(group)
                     + ": cannot write a checkpoint until the shards that were split off are durable: "
                     + machine.unsafeChildren());
@@ -276,9 +276,10 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     // ---- serving snapshots
 
     /**
-     * Retains a checkpoint for a reader that needs at least the entry {@code leastIndex}. Prefers the checkpoint at
-     * {@code haveIndex}, which the reader has partly fetched, and otherwise uses the newest checkpoint. Returns null if
-     * no checkpoint is recent enough.
+     * Selects a checkpoint for another node to fetch, and protects the checkpoint from deletion. The checkpoint must
+     * include at least the log entry {@code leastIndex}. The checkpoint at {@code haveIndex} is preferred, because the
+     * other node has already fetched part of it. Otherwise the newest checkpoint is used. Returns null if no checkpoint
+     * is recent enough.
      */
     @Nullable
     Hold hold(long leastIndex, long haveIndex) {

@@ -252,7 +252,10 @@ final class SnapshotFetch {
 
     // ---- reading
 
-    /** Requests missing chunks until the window is full, and completes the transfer when no chunk is missing. */
+    /**
+     * Requests missing chunks until the maximum number of requests is in flight. Completes the transfer when no chunk
+     * is missing.
+     */
     private void ask(int number) {
         List<Piece> pieces = new ArrayList<>();
         String node;
@@ -404,7 +407,7 @@ final class SnapshotFetch {
 
             @Override
             public void failure(RpcFailure failure) {
-                // The source releases the files when the snapshot lease expires.
+                // The source releases the files anyway when it has received no request for a while.
             }
         });
     }

@@ -13,7 +13,10 @@ import java.util.function.LongSupplier;
 /** Fetches snapshots from other nodes and limits the number of concurrent transfers. Thread-safe. */
 public final class SnapshotFetcher {
 
-    /** Equals the number of threads that write snapshots. More concurrent transfers would only slow each other down. */
+    /**
+     * The maximum number of concurrent transfers. It equals the number of threads that write snapshots, because more
+     * transfers would only slow each other down.
+     */
     private static final int MAX_RUNNING = 2;
 
     /** Sends RPCs to other nodes without blocking. */

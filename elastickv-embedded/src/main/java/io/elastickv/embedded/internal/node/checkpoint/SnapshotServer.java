@@ -24,9 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves this node's checkpoints to other nodes, at a limited rate so that clients are not slowed down. A reader holds
- * a snapshot lease, which retains the checkpoint and the log entries after it. The snapshot lease ends when the reader
- * has finished and has had time to catch up, or when the reader has sent no request for 30 seconds. Thread-safe.
+ * Serves this node's checkpoints to other nodes, at a limited rate so that clients are not slowed down. Thread-safe.
+ *
+ * <p>A node that reads a checkpoint holds a snapshot lease, which keeps this node from deleting the checkpoint and the
+ * log entries after it. The snapshot lease ends when the reading node has finished and has had time to catch up from
+ * the log. It also ends when that node has sent no request for 30 seconds.
  */
 public final class SnapshotServer {
 
@@ -87,7 +89,8 @@ public final class SnapshotServer {
         this.nanos = nanos;
         this.pacer = new RateLimiter(bytesPerSecond, nanos);
         this.figures = figures;
-        // Avoid reusing the ids from before a restart, because a reader may still send them.
+        // Start the lease IDs at the current clock value so that IDs from before a restart are not reused. A reading
+        // node may still send an old ID.
         this.nextLease = new AtomicLong(nanos.getAsLong());
     }
 

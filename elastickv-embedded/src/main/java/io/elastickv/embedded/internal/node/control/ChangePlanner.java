@@ -142,8 +142,8 @@ final class ChangePlanner {
                     return new Change(lost != null ? new MemberChange.Remove(lost) : new MemberChange.Promote(learner));
                 }
             } else if (observations.isAlone(learner)) {
-                // The lost learner stays until it has a replacement, because it is the only record that this node
-                // should have a replica.
+                // This learner's data directory was lost. Keep the learner in the configuration until it has a
+                // replacement, because nothing else records that its node should have a replica.
                 if (observations.reachable().contains(node)) {
                     return observations.make(node);
                 }
@@ -167,9 +167,9 @@ final class ChangePlanner {
     }
 
     /**
-     * Returns the replicas that have been members since the shard was split off, but that seem to be missing on their
-     * nodes. This happens when a node receives a later snapshot of the parent shard and therefore never applies the
-     * split. Only the node itself knows whether its replica is really missing.
+     * Returns requests to create the replicas that have been members since the shard was split off, but that seem not
+     * to exist on their nodes. A replica is missing if its node received a snapshot of the parent shard from after the
+     * split, and therefore never applied the split. Only the node itself knows whether its replica is really missing.
      *
      * @param first the shard's configuration at the time of the split
      */

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a merge chunk from the source shard to the leader of the target shard. The chunk is sent as one log entry, or
- * in several parts if it has grown too large for one entry. Thread-safe.
+ * Sends a merge chunk from the source shard to the leader of the target shard. A merge chunk is the data of the slots
+ * that one step of a shard merge moves. The chunk is sent as one log entry, or in several parts if it has grown too
+ * large for one entry. Thread-safe.
  */
 final class ChunkSender {
 
@@ -33,13 +34,19 @@ final class ChunkSender {
 
     private static final Logger LOG = LoggerFactory.getLogger(ChunkSender.class);
 
-    /** Shorter than the time after which the placement driver assumes that a step was not executed. */
+    /**
+     * The timeout for a command sent to the target shard. It is shorter than the time after which the placement driver
+     * assumes that a merge step was not executed.
+     */
     private static final long TAKE_IN_NANOS = 3_000_000_000L;
 
     /** The maximum size of the envelope around a command. */
     private static final int ENVELOPE_BYTES = 32;
 
-    /** Limits the retries of a refused part to about one second, because the target may have a new leader. */
+    /**
+     * The maximum number of retries when the target's leader refuses a part of a chunk. The retries end after about one
+     * second, because the target may have a new leader by then.
+     */
     private static final int MAX_REFUSALS = 20;
 
     private static final long AFTER_REFUSAL_NANOS = 50_000_000L;

@@ -199,8 +199,9 @@ public final class ControlProtocol {
     }
 
     /**
-     * Requests from {@code leader} how many of a shard's first slots fit into one merge chunk. The text of a successful
-     * response is the last slot that fits. Returns null if the leader does not respond.
+     * Asks {@code leader} how many slots, counted from the shard's first slot, can be moved in one step of a merge. The
+     * text of a successful response is the last slot that fits into the step. Returns null if the leader does not
+     * respond.
      */
     public @Nullable Answer measure(String leader, int shard, int first, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putShort(first));
@@ -208,24 +209,26 @@ public final class ControlProtocol {
     }
 
     /**
-     * Requests that {@code leader} give away slots of its shard. The request is idempotent. Returns null if the leader
-     * does not respond.
+     * Requests that the shard led by {@code leader} stop owning some slots, so that a merge can move them to another
+     * shard. The request is idempotent. Returns null if the leader does not respond.
      */
     public @Nullable Answer give(String leader, OwnershipProtocol.Give request, long deadlineNanos) {
         return changed(ask(leader, RpcMethods.MERGE_GIVE, request.encode(), deadlineNanos));
     }
 
     /**
-     * Requests that {@code leader}, which leads the source shard, send the slots that it gave away to the target shard.
-     * The request is idempotent. Returns null if the transfer does not finish in time.
+     * Requests that {@code leader}, which leads the source shard of a merge, send the data of the slots that the source
+     * has stopped owning to the target shard. The request is idempotent. Returns null if the transfer does not finish
+     * in time.
      */
     public @Nullable Answer absorb(String leader, OwnershipProtocol.Absorb request, long deadlineNanos) {
         return changed(ask(leader, RpcMethods.MERGE_ABSORB, request.encode(), deadlineNanos));
     }
 
     /**
-     * Requests that {@code leader} delete the data that its shard gave away in {@code epoch}. Returns null if the
-     * leader does not respond.
+     * Requests that {@code leader} delete its shard's copy of the slots that a merge has moved to another shard.
+     * {@code epoch} is the version of the shard's slot ownership in which the shard stopped owning those slots. Returns
+     * null if the leader does not respond.
      */
     public @Nullable Answer drop(String leader, int shard, long epoch, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putLong(epoch));
@@ -233,8 +236,8 @@ public final class ControlProtocol {
     }
 
     /**
-     * Requests that {@code leader} fence a shard, so that no ownership change that expects {@code expectedEpoch} can
-     * take effect afterwards.
+     * Requests that {@code leader} raise a shard's ownership epoch, which is the version number of the shard's slot
+     * ownership. Afterwards, no delayed split or merge step that expects {@code expectedEpoch} can take effect.
      *
      * @param epoch the shard's new ownership epoch, unless the epoch has already changed
      * @return the response, or null if the leader does not respond
@@ -336,8 +339,8 @@ public final class ControlProtocol {
     }
 
     /**
-     * Returns the index up to which a member certainly has the log. The index can be lower than the index that the
-     * member once acknowledged.
+     * Returns the log index up to which a member certainly has all entries. If the member has lost data, this index can
+     * be lower than the index that the member once acknowledged.
      *
      * @param lost whether the member's data directory was lost
      */
@@ -374,8 +377,8 @@ public final class ControlProtocol {
             responder.reply(NO);
             return;
         }
-        // The leader knows the target's log, but not its applied index. The target cannot serve requests until it has
-        // applied the log.
+        // The target cannot serve requests until it has applied its log. The leader knows which entries the target has
+        // stored but not which it has applied, so it asks the target before the transfer.
         byte[] request = ByteWriter.encode(out -> out.putInt(shard.group().groupId()));
         calls.call(target, RpcMethods.APPLIED_INDEX, request, APPLIED_TIMEOUT_NANOS, new RpcCallback() {
             @Override

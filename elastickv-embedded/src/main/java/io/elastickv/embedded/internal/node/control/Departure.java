@@ -12,8 +12,8 @@ import java.nio.ByteBuffer;
  * Announces that this node is closing, before the node transfers its leaderships. Otherwise the placement driver would
  * transfer the leaderships back while the node is still reachable.
  *
- * <p>A leader that does not support the announcement still queries the target before every transfer, and a closing node
- * refuses that query. Thread-safe.
+ * <p>A leader of an earlier release ignores the announcement. However, such a leader still queries the target node
+ * before every leadership transfer, and a closing node refuses that query. Thread-safe.
  */
 public final class Departure {
 

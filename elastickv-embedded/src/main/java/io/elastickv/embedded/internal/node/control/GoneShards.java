@@ -10,10 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests that nodes delete their replicas of shards that were merged away. The catalog's leader normally notifies the
- * members of such a shard. A node that was down at that time, and whose replica is no longer a member, misses the
- * notification. That node only reports that its replica has no leader, and this class reacts to the report. Thread-safe
- * and non-blocking.
+ * Requests that nodes delete their leftover replicas of shards that were merged into other shards. Thread-safe and
+ * non-blocking.
+ *
+ * <p>After a merge, the catalog's leader normally tells the members of the obsolete shard to delete their replicas. A
+ * node misses that request if it was down at the time and its replica is no longer a member of the shard. The node
+ * later reports in its status that the replica has no leader. This class responds to the report by requesting the
+ * deletion.
  */
 public final class GoneShards {
 

@@ -65,7 +65,9 @@ final class GroupHealth {
             boolean whole = isHeard(replica) && replica.voter() && replica.matchIndex() >= firstIndex;
             (whole ? now : incomplete).add(replica.node());
         }
-        now.removeAll(incomplete); // A rebuilt replica counts only after the lost replica has been removed.
+        // A node that is rebuilding a lost replica has two members in the group. The node counts as complete only after
+        // the lost member has been removed.
+        now.removeAll(incomplete);
         complete = now;
     }
 

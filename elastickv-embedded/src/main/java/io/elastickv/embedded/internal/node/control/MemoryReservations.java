@@ -28,9 +28,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reserves memory for new replicas. Before a shard's leader creates a replica on a node, the leader asks that node to
- * reserve the replica's footprint. The receiving node decides from its current figures, so the check also covers
- * replicas that the planner did not choose, or chose from outdated reports. A reservation shrinks as the data arrives,
- * and ends when the replica is complete or gone. Thread-safe.
+ * reserve the memory that the replica will need (its footprint). A reservation shrinks as the data arrives, and ends
+ * when the replica is complete or gone. Thread-safe.
+ *
+ * <p>The node decides from its current memory use. The check therefore also protects against replicas that the
+ * placement planner did not choose, or chose based on outdated reports.
  *
  * <pre>
  * reserve: shard i32 | restores u8 | footprint as in {@link MemoryReport}
@@ -99,7 +101,8 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     public void request(ShardHost leader, String node, boolean restores, Consumer<Answer> outcome) {
         int shard = leader.group().groupId();
         if (shard == Catalog.GROUP) {
-            outcome.accept(Answer.DONE); // The catalog is tiny, and every other repair depends on it.
+            // A catalog replica needs no reservation. It is tiny, and all other repairs depend on it.
+            outcome.accept(Answer.DONE);
             return;
         }
         Footprint footprint = footprints.peak(leader);
@@ -113,7 +116,8 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
 
             @Override
             public void failure(RpcFailure failure) {
-                // A node of an earlier release does not know the method, and takes any replica.
+                // A node of an earlier release does not support reservations and accepts any replica, so a request that
+                // could not be sent counts as granted.
                 outcome.accept(
                         failure == RpcFailure.NOT_SENT
                                 ? Answer.DONE
@@ -161,7 +165,8 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
             ShardHost host = hosts.get(entry.getKey());
             return host == null ? nanos.getAsLong() - entry.getValue().sinceNanos > UNUSED_NANOS : isComplete(host);
         });
-        // The process is measured last, so data that arrives meanwhile counts twice rather than not at all.
+        // Compute the outstanding reservations before measuring the free memory. Data that arrives between the two
+        // steps is then counted twice, which is safer than not counting it at all.
         List<Footprint> expected = new ArrayList<>();
         reservations.forEach((shard, reservation) -> expected.add(missing(shard, reservation.footprint)));
         MemoryRoom left = room.get();

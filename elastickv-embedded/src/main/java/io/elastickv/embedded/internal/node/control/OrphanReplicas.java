@@ -6,14 +6,19 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Detects replicas that keep looking for a leader although they are not members of their group.
  *
- * <p>Such an orphan was created, and received data, for a leader that failed before the replica's membership was
- * committed. The group may have relied on the orphan's data, so only a later configuration proves to the orphan's node
- * that the replica can be deleted (see {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). All calls
- * for one shard must be made on that shard's event loop.
+ * <p>Such a replica is called an orphan. An orphan remains when a leader creates a replica and sends it data, but fails
+ * before the replica's membership is committed. The orphan's node cannot simply delete the replica, because the group
+ * may have relied on its data. The deletion is safe only once the node receives a later configuration that does not
+ * include the replica (see {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}).
+ *
+ * <p>All calls for one shard must be made on that shard's event loop.
  */
 final class OrphanReplicas {
 
-    /** A replica that is just being added or removed does not look for a leader for this long. */
+    /**
+     * How long a non-member must look for a leader before it counts as an orphan. A replica that is merely being added
+     * or removed does not look for this long.
+     */
     private static final long ORPHAN_AFTER_NANOS = 10_000_000_000L;
 
     /** An orphan is reported several times per second, so it is forgotten after this time without a report. */
@@ -26,8 +31,9 @@ final class OrphanReplicas {
     private final Map<Orphan, Sighting> sightings = new ConcurrentHashMap<>();
 
     /**
-     * Records a report of an orphan. Returns true if the orphan has looked for a leader for a long time and has not
-     * been excluded yet. In that case, the waiting period starts again.
+     * Records a report that {@code node} has an orphan, which is a replica that looks for a leader but is not a member
+     * of the group. Returns true if the orphan has been reported for a long time and no committed configuration has
+     * excluded it yet. After a result of true, the waiting period starts again.
      */
     boolean isLasting(int shard, String node, long nowNanos) {
         Orphan orphan = new Orphan(shard, node);

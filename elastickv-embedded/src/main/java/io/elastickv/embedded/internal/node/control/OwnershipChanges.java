@@ -56,8 +56,9 @@ final class OwnershipChanges {
     }
 
     /**
-     * Prevents every ownership change that expects {@code expectedEpoch} from taking effect afterwards. This includes
-     * changes that are still in flight or are in the log but not yet applied.
+     * Raises the shard's ownership epoch, which is the version number of its slot ownership. Afterwards, no ownership
+     * change that expects {@code expectedEpoch} can take effect. This includes changes that are still in flight or are
+     * in the log but not yet applied.
      */
     void fence(int shard, long expectedEpoch, long epoch, Consumer<Answer> answer) {
         onLeader(
@@ -117,7 +118,10 @@ final class OwnershipChanges {
         propose(host, command, answer, "the shard is split");
     }
 
-    /** Returns the response for a request whose epoch is outdated, possibly because the split already happened. */
+    /**
+     * Returns the response to a split request that expects an outdated version (epoch) of the shard's slot ownership.
+     * The reason may be that the split has already happened.
+     */
     private static Answer otherEpoch(OwnershipProtocol.Split request, Ownership now) {
         boolean done = now.epoch() >= request.epoch()
                 && !now.slots().isEmpty()
@@ -150,7 +154,8 @@ final class OwnershipChanges {
             @Override
             public void applied(Object result) {
                 if (result instanceof CommandResult.WrongShard wrong) {
-                    // The command changed nothing. If this step was already applied earlier, a retry reports that.
+                    // The shard's slot ownership has changed, so the command had no effect. If the cause is an earlier
+                    // attempt of the same step, the caller's retry reports the step as done.
                     answer.accept(Answer.later("the shard's epoch has changed to " + wrong.epoch()));
                 } else {
                     LOG.debug("node {}: shard {}: {}", self, host.group().groupId(), done);

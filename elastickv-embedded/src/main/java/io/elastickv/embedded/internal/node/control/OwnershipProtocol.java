@@ -101,7 +101,7 @@ public final class OwnershipProtocol {
      *
      * @param shard the source shard
      * @param to the target shard
-     * @param epoch the epoch in which the slots were given away
+     * @param epoch the version of the source shard's slot ownership in which the slots were given away
      * @param leader the leader of the target shard
      */
     public record Absorb(int shard, int to, long epoch, int first, int last, String leader) {
@@ -132,7 +132,7 @@ public final class OwnershipProtocol {
     /**
      * The slots that a shard owns.
      *
-     * @param epoch the shard's ownership epoch
+     * @param epoch the version number of the shard's slot ownership
      * @param slots the slot ranges, in ascending order
      * @param given the slots that the shard has given away but not yet deleted, or null if there are none
      */

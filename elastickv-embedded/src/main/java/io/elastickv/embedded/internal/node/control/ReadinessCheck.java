@@ -39,7 +39,10 @@ public final class ReadinessCheck {
     private final Supplier<CatalogState> catalog;
     private final Router router;
     private final ControlProtocol control;
-    /** The groups for which this node lacked nothing when the group's leader last responded. */
+    /**
+     * The groups for which this node had a complete replica, or needed no replica, when the group's leader last
+     * responded.
+     */
     private final Set<Integer> complete = ConcurrentHashMap.newKeySet();
 
     public ReadinessCheck(String self, Supplier<CatalogState> catalog, Router router, ControlProtocol control) {
@@ -83,8 +86,10 @@ public final class ReadinessCheck {
     /**
      * Returns the reason why {@code node} lacks a complete replica of the group, or null if nothing is missing.
      *
-     * <p>While a group has no leader, this node keeps its previous result, because a running node does not lose data.
-     * Otherwise the failure of one node would take all other nodes out of the load balancer.
+     * <p>If {@code node} is the local node and the group has no leader to ask, a replica that was complete in the
+     * previous check still counts as complete, because a running node does not lose data. Otherwise, the failure of a
+     * leader's node would make all other nodes report that they are not ready, and a load balancer would stop using
+     * them.
      */
     private @Nullable String missing(int group, GroupHealth health, String node) {
         String missing = health.missing(node);

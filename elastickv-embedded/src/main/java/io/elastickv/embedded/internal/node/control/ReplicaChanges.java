@@ -351,8 +351,8 @@ public final class ReplicaChanges {
                     Made made = Made.decode(answer);
                     if (made.made()) {
                         ReplicaKey key = ReplicaKey.parse(made.text());
-                        // No other membership change may intervene, because the key is valid only for the next
-                        // configuration version.
+                        // Add the learner right away, before any other membership change. The new replica's key is
+                        // valid only for the next version of the configuration.
                         onLoop(host, () -> {
                             making.remove(shard);
                             join(host, make.node(), nodeId, key);
@@ -389,8 +389,8 @@ public final class ReplicaChanges {
             return;
         }
         if (!key.isIn(nodeId) || inEffect.version() >= key.version()) {
-            // The replica may have been a member before (see ReplicaKey). Its node deletes it after receiving the
-            // current configuration.
+            // The node returned the key of an old replica, which may have been a member before and must not be added
+            // again (see ReplicaKey). The node deletes that replica after receiving the current configuration.
             recordProblem(host.group().groupId(), "node " + node + " has not yet deleted its previous replica");
             return;
         }

@@ -13,21 +13,25 @@ import java.util.function.IntConsumer;
 /**
  * Estimates the most data that a copy of each local replica would hold while it catches up.
  *
- * <p>A new replica loads the newest checkpoint and replays the log after it, or replays the whole log if that has never
- * been compacted. The copy therefore passes through earlier states, which are larger than the current state if data was
- * deleted. This class remembers the largest of those states, and asks for a checkpoint when a replica has shrunk so
- * much that the old states would keep it from being copied. Thread-safe.
+ * <p>A new replica loads the newest checkpoint and replays the log after it. If the log has never been compacted, the
+ * replica replays the whole log. The new replica therefore passes through earlier states of the shard, which are larger
+ * than the current state if data has since been deleted.
+ *
+ * <p>This class remembers the size of the largest of those states. If a replica has shrunk far below that size, the old
+ * states could keep it from being copied to a node that has room for its current data. This class then requests a
+ * checkpoint, so that a new replica skips the old states. Thread-safe.
  */
 final class ReplicaFootprints {
 
     /** The bytes of an entry in a checkpoint beyond its key and value. */
     private static final long CHECKPOINT_ENTRY_BYTES = 24;
 
-    // A checkpoint is worth its cost if the deleted data is large compared with both the replica and the node.
+    // A checkpoint after deletions is worth its cost only if the deleted data exceeds both of these fractions: one of
+    // the replica's size, and one of the node's memory.
     private static final double SHRINKAGE_OF_REPLICA = 0.25;
     private static final double SHRINKAGE_OF_NODE = 0.02;
 
-    /** The largest footprint since the log entry with the given index. */
+    /** The largest memory use of a replica since the log entry with the given index. */
     private record Peak(long sinceIndex, Footprint footprint) {}
 
     private final IntConsumer requestCheckpoint;
@@ -43,7 +47,10 @@ final class ReplicaFootprints {
         return new Footprint(store.size(), Math.max(0, store.dataBytes()), Math.max(0, store.indexBytes()));
     }
 
-    /** Samples a replica and returns the most data that a copy would hold. */
+    /**
+     * Measures a replica's current size, and returns the most data that a new copy of the replica would hold while
+     * catching up.
+     */
     synchronized Footprint peak(ShardHost host) {
         ReplicaStatus status = host.group().status();
         Footprint footprint = current(host);

@@ -37,13 +37,14 @@ public final class SlotMoves {
     private static final Answer NOT_LEADER = Answer.noLeader("");
 
     /**
-     * The size limits of a merge.
+     * The size limits of a merge. A merge moves slots in steps, and the data that one step moves is called a merge
+     * chunk.
      *
      * @param pieceBytes the preferred maximum size of a merge chunk. Requests for the chunk's slots wait while the
      *     chunk is read, sent and applied. Other requests to the target shard wait while the chunk is applied. As
      *     objects, the chunk's entries need about four times this size on both leaders and on their followers
-     * @param mostBytes the maximum size of a slot that forms a chunk by itself, and the maximum size to which a chunk
-     *     may grow before it is given away
+     * @param mostBytes the hard size limit of a merge chunk. It applies to a single slot that is larger than
+     *     {@code pieceBytes}, and to a chunk that grows between being measured and being moved
      * @param sessionsBytes the maximum size of the results that client sessions keep for retries. These results are
      *     sent with every chunk
      * @param commandBytes the maximum size of a log entry and of a message. A larger chunk is sent in parts
@@ -51,8 +52,9 @@ public final class SlotMoves {
     public record Sizes(long pieceBytes, long mostBytes, long sessionsBytes, int commandBytes) {
 
         /**
-         * The default limits. Moving 64 MiB takes about two seconds, during which the slot is unavailable. A heap
-         * smaller than 768 MB has no room for that much data, and therefore gets a lower limit.
+         * The default size limits of a merge. The largest slot that can be moved has 64 MiB. Moving that much takes
+         * about two seconds, during which the slot is unavailable. A heap smaller than 768 MB has no room for that much
+         * data, and therefore gets a lower limit.
          */
         public static final Sizes DEFAULTS = new Sizes(
                 256 << 10,
@@ -61,8 +63,9 @@ public final class SlotMoves {
                 CommandLimits.MAX_COMMAND_BYTES);
 
         /**
-         * Returns the size of one part of a chunk. Using half of the command limit lets other commands run between the
-         * parts, and leaves room for the envelope.
+         * Returns the size of one part of a merge chunk that is too large for a single log entry. A part is half as
+         * large as the largest allowed command. This lets other commands run between the parts, and leaves room for the
+         * command's envelope.
          */
         int partBytes() {
             return commandBytes / 2;
@@ -117,8 +120,8 @@ public final class SlotMoves {
 
     private Answer measured(ShardStateMachine machine, int first, List<MergeChunk.Session> sessions) {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
-            // A chunk could outgrow one log entry before it is given away, because the log may already contain large
-            // values.
+            // Cluster version 1 cannot send the moved slots in several log entries. The slots could outgrow one entry
+            // before the move starts, because the log may already contain large values for them.
             return Answer.later(
                     "shards cannot be merged before cluster version 2 is active; finish upgrading all nodes");
         }
@@ -138,9 +141,11 @@ public final class SlotMoves {
     }
 
     /**
-     * Gives slots away, unless they have grown too large for a merge chunk, and sends them to the target shard. Sending
-     * is a separate step that the placement driver also requests. It starts here already because the slots are
-     * unavailable until they arrive.
+     * Makes the source shard of a merge stop owning the requested slots, and then sends their data to the target shard.
+     * Does neither if the slots have grown too large to be moved in one step.
+     *
+     * <p>The placement driver also requests the sending as a separate step. This method does not wait for that request,
+     * because the slots are unavailable until they arrive at the target.
      */
     void give(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         int shard = request.shard();
@@ -319,8 +324,7 @@ public final class SlotMoves {
             readers.execute(() -> {
                 try {
                     task.run();
-                } catch (RuntimeException
-                        | Error e) { // Includes running out of memory, so that the step can be retried.
+                } catch (RuntimeException | Error e) { // Also catch OutOfMemoryError, so that the step can be retried.
                     LOG.warn("a step of a shard merge failed and will be retried", e);
                     answer.accept(Answer.later(String.valueOf(e.getMessage())));
                 }

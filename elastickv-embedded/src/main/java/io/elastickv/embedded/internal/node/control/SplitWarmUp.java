@@ -90,7 +90,8 @@ public final class SplitWarmUp {
                         new OwnershipCommand.SplitShard(split, split + 1, CUTS[split - 1], split, split + 1, members);
                 parent.apply(++index, CommandCodec.encode(Envelope.of(command)));
             }
-            ReplicaProtocol.encode(Answer.done("the shard is split")); // A real split also encodes this on the loop.
+            // A real split also encodes this response on the event loop.
+            ReplicaProtocol.encode(Answer.done("the shard is split"));
             for (ShardStateMachine machine : machines) {
                 for (byte[] write : WRITTEN) {
                     machine.apply(machine.appliedIndex() + 1, write); // Writes to other shards' slots are rejected.
@@ -100,7 +101,8 @@ public final class SplitWarmUp {
                     // Repeat until no entries are left to move.
                 }
                 try (StateCapture checkpoint = machine.beginCapture()) {
-                    // A new shard is checkpointed immediately while writes continue.
+                    // A real child shard is checkpointed immediately while writes continue, so warm up the code that
+                    // writes during a checkpoint too.
                     for (byte[] write : WRITTEN) {
                         machine.apply(machine.appliedIndex() + 1, write);
                     }

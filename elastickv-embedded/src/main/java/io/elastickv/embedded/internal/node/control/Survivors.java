@@ -39,7 +39,8 @@ public final class Survivors {
     private static final Logger LOG = LoggerFactory.getLogger(Survivors.class);
 
     /**
-     * Exceeds the number of membership changes that the lost members could have made without the survivors' knowledge.
+     * The amount by which the configuration version is raised when a group restarts from a single replica. It exceeds
+     * the number of membership changes that the lost members could have made without the survivors' knowledge.
      */
     private static final long VERSION_GAP = 1_000_000;
 
@@ -68,7 +69,7 @@ public final class Survivors {
     }
 
     /**
-     * A node's answer to {@link #RpcMethods.SURVIVING_REPLICAS}.
+     * A node's answer to {@code RpcMethods.SURVIVING_REPLICAS}.
      *
      * @param reach null if the node runs a release that does not report its connections
      */

@@ -90,7 +90,8 @@ public final class CheckedText {
     }
 
     /**
-     * Returns whether an interrupted replacement has left a temporary file that is too long to be fully overwritten.
+     * Returns whether an interrupted replacement has left a temporary file that is longer than {@code bytes}. Writing
+     * the new text over such a file would leave old bytes at its end.
      */
     private static boolean isLonger(NodeFiles files, Path temporary, int bytes) throws IOException {
         if (!files.exists(temporary)) {

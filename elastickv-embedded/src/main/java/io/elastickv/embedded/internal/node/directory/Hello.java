@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the node's name
  * @param nodeId the ID of the node's data directory, or empty if the node is storage-less
- * @param storageless whether the node must be left out of cluster formation, because it stores no data or cannot be
- *     relied on yet
+ * @param storageless whether the node must be left out of cluster formation, because it stores no data or does not
+ *     offer to form a cluster yet
  * @param address the address at which the node can be reached
  * @param shards the number of shards with which the node would form the cluster
  * @param replicationFactor the number of replicas per shard with which the node would form the cluster

@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Maps each member to its current data directory, which is either the original directory or the replacement of a lost
- * one. A node that learns of a replacement stores it durably before passing it on, so that the lost directory is
- * recognized if it reappears. The data in that directory is out of date, and two directories must never alternate as
- * the same member.
+ * one. A node that learns of a replacement stores that fact durably before it tells other nodes. If the lost directory
+ * reappears, it is therefore recognized and rejected. Its data is out of date, and two directories must never take
+ * turns acting as the same member.
  *
  * <p>Methods that change the mapping block on a disk write and are called on the node's control thread. Thread-safe.
  */
@@ -92,8 +92,8 @@ public final class Identities {
     }
 
     /**
-     * Abandons the data directories of {@code nodes} before any replacements exist. A node that returns with one of
-     * these directories is rejected.
+     * Declares the data directories of {@code nodes} lost, without waiting for those nodes to return with new
+     * directories. A node that returns with one of the lost directories is rejected.
      */
     public synchronized void abandon(Collection<String> nodes) {
         ClusterLayout known = Objects.requireNonNull(layout);
@@ -198,7 +198,7 @@ public final class Identities {
         keeper.keep(changed);
         layout = changed;
         if (changed.member(self).isEmpty()) {
-            return; // This node has left the cluster, and it is notified of that separately.
+            return; // This node is no longer a member of the cluster. Its removal is reported separately.
         }
         if (nodeId != null && !nodeId.equals(changed.nodeIdOf(self))) {
             refused.accept(replaced(changed, self, Objects.requireNonNull(nodeId)));

@@ -8,10 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Uses the marker file {@value #FILE} to record that the node was started with leader leases (ADR 0022). The replicas
- * of such a node may have promised their leaders not to vote for another candidate for a while. If leases are still
- * enabled after a restart, each replica keeps that promise by itself. The first start without leases must instead wait
- * until every possible promise has expired.
+ * Uses the marker file {@value #FILE} to record that the node was started with leader leases (ADR 0022).
+ *
+ * <p>With leader leases, a replica promises its leader not to vote for another candidate for a short time, and such a
+ * promise may still be valid after a restart. If leases are still enabled after the restart, each replica keeps the
+ * promise by itself. If leases have been disabled, the marker file tells the node to wait at startup until every
+ * possible promise has expired.
  */
 public final class LeaseMark {
 
@@ -20,8 +22,9 @@ public final class LeaseMark {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseMark.class);
 
     /**
-     * The longest time for which a promise made before a restart can bind a node, under any settings. A later library
-     * version must not make longer promises until all nodes know the longer limit.
+     * The longest time, under any settings, for which a replica may promise its leader not to vote for another
+     * candidate. A restarted node relies on this limit, so a later library version must not make longer promises until
+     * all nodes know the longer limit.
      */
     public static final long LONGEST_LEASE_NANOS = 300_000_000L;
 

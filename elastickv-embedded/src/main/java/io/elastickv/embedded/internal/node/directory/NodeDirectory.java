@@ -426,7 +426,8 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                 save(VersionFile.FILE, VersionFile.text(version));
                 savedVersion = version;
             }
-            // The first release ignores the version file, but it does check the format of the replicas file.
+            // The first release ignores the version file, but it does check the format of the replicas file. Save that
+            // file in a newer format, so that the first release rejects this directory too.
             if (version > ClusterVersion.FIRST && replicasFormat != HeldReplicas.NEWEST_VERSION && lastSaved != null) {
                 save(HeldReplicas.FILE, lastSaved.toText(HeldReplicas.NEWEST_VERSION));
                 replicasFormat = HeldReplicas.NEWEST_VERSION;

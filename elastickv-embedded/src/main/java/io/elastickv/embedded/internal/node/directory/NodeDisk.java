@@ -71,8 +71,9 @@ public record NodeDisk(
     }
 
     /**
-     * Rejects a loopback address if no other known address is a loopback address. Loopback is the default, so the user
-     * has probably forgotten the setting rather than moved the node.
+     * Rejects a loopback address for this node if the cluster has several members and none of the known member, seed or
+     * join addresses is a loopback address. Loopback is the default, so the user has probably forgotten to set the
+     * address rather than moved the node.
      */
     private static void checkAddress(NodeConfig config, ClusterLayout layout) {
         Stream<PeerAddress> known = Stream.concat(

@@ -21,12 +21,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes all nodes out of a cluster that its founder has abandoned (see {@link OtherClusters}).
+ * Takes all nodes out of a cluster that was founded by mistake. The founding node abandons such a cluster when it finds
+ * that it already belongs to an older one (see {@link OtherClusters}).
  *
- * <p>A node that leaves such a cluster notifies the nodes that it is connected to, and they leave in the same way.
- * Nodes that were down or cut off are notified later: the data directory remembers the clusters that it has left, and
- * its node notifies every node of those clusters that contacts it. A node that leaves stops serving, and enters the
- * remaining cluster at its next start. Thread-safe.
+ * <p>A node that leaves the abandoned cluster notifies the nodes that it is connected to, and those nodes leave in the
+ * same way. Each node stops serving when it leaves, and enters the older cluster at its next start.
+ *
+ * <p>Nodes that were down or cut off are notified later. For this purpose, each node records in its data directory
+ * which clusters it has left. When a member of such a cluster contacts the node, the node tells that member to leave
+ * too. Thread-safe.
  *
  * <pre>
  * notice: sender's name | count u16, each: cluster id         (texts: u16 length, modified UTF-8; the answer is empty)
@@ -84,8 +87,9 @@ public final class Abandonment {
     }
 
     /**
-     * Notifies the connected nodes for as long as this node is in no cluster. Once it is in one, the nodes of other
-     * clusters cannot connect, and {@link OtherClusters} notifies them.
+     * Starts telling the connected nodes periodically which clusters this node has left, so that their remaining
+     * members leave too. The notices stop when this node enters a cluster, because nodes of other clusters can then no
+     * longer connect. From that point on, {@link OtherClusters} notifies those nodes.
      */
     public void begin() {
         List<String> left = directory == null ? List.of() : directory.leftClusters();
@@ -122,7 +126,7 @@ public final class Abandonment {
                 directory.leave(own);
             }
         } catch (UncheckedIOException e) {
-            leaving.set(false); // The next contact with the other cluster tries again.
+            leaving.set(false); // The next contact with the original cluster triggers another attempt to leave.
             throw e;
         }
         notifyPeers(List.of(own.clusterIdText()), () -> stop.accept(reason));

@@ -110,8 +110,9 @@ public final class ClusterEntry {
      * Starts to bring the node into a cluster. Depending on the configuration, the node joins an existing cluster,
      * searches for one by discovery, founds its own, or forms one with the seeds.
      *
-     * <p>If the node founds its own cluster, this method waits for the founding, unless an existing cluster turns out
-     * to know the node. {@code entered} and {@code refused} are called on the control thread.
+     * <p>If the node founds its own cluster, this method blocks until the cluster exists. The wait ends early if the
+     * node turns out to be a member of an existing cluster. {@code entered} and {@code refused} are called on the
+     * control thread.
      */
     public void enter(Consumer<ClusterLayout> entered, Consumer<String> refused) {
         if (!contacts.join().isEmpty()) {
@@ -142,8 +143,9 @@ public final class ClusterEntry {
     }
 
     /**
-     * Returns the addresses to search. The result is marked as incomplete if the discovery omits a node that is
-     * contacting this node, because that node may remember this node and the discovery may lag behind.
+     * Returns the addresses at which to search for a cluster. If a node is contacting this node but the discovery does
+     * not list it, the result is marked as incomplete. The discovery may be lagging behind, and the unlisted node may
+     * belong to a cluster of which this node is a member.
      */
     private Discovered searched() {
         Discovered found = discoveredAnd(contacts.seeds());
@@ -290,8 +292,10 @@ public final class ClusterEntry {
     }
 
     /**
-     * Returns the discovery for a node that is already a member. Without a configured discovery, listed addresses that
-     * the layout lacks serve as one, because they may be new or additional addresses of members.
+     * Returns the source of peer addresses for a node that is already a member. If a discovery is configured, that
+     * discovery is returned. Otherwise, the source returns the configured seed and join addresses that the cluster's
+     * layout does not contain, because they may be new or additional addresses of members. Returns null if there are no
+     * such addresses.
      */
     private static @Nullable Callable<List<PeerAddress>> discoveryOfMember(
             NodeConfig.Contacts contacts, ClusterLayout known) {

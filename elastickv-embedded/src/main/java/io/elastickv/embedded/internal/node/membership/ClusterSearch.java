@@ -99,7 +99,8 @@ final class ClusterSearch {
                 ClusterLayout layout = hello.layout();
                 if (layout != null && !left.test(layout)) {
                     finish(layout);
-                    // Two founders with the same name would found two clusters.
+                    // An answer from another node with this node's name does not count. Otherwise both nodes could act
+                    // as the designated founder and create two clusters.
                 } else if (!hello.name().equals(self.name())) {
                     inNoCluster.add(address);
                 }

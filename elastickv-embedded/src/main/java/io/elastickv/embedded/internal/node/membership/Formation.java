@@ -35,13 +35,15 @@ import org.slf4j.LoggerFactory;
  * layout is a pure function of the responses, so all members compute the same layout. Each member saves the layout to
  * disk before it participates in the cluster.
  *
- * <p>The layout identifies members by their data directories. A member that returns without its directory also receives
- * the layout, but must wait until the other members accept the new directory. The member then participates without its
- * former replicas, because those would vote as if they still had their logs.
+ * <p>The cluster's layout identifies members by their data directories. A member that returns with an empty directory
+ * also receives the layout, but must wait until the other members accept the new directory. The member then
+ * participates without its former replicas. Recreating those replicas empty would be unsafe, because they would vote as
+ * if they still had their logs.
  *
- * <p>A node with an empty directory may be known to members that joined later and are therefore not seeds. Those
+ * <p>A node with an empty directory may have lost its data and still be a member of an existing cluster. The members
+ * that know this may have joined that cluster later, in which case they are not among the node's seeds. However, those
  * members keep trying to contact the node at its old address. The node therefore listens briefly before it offers to
- * form a cluster, and makes no offer while any member remembers it.
+ * form a new cluster. It makes no offer while any node reports that it knows this node from an existing cluster.
  *
  * <p>Members that were started with different settings log the conflict and wait until the misconfigured member
  * restarts with corrected settings. One member's mistake must not stop the others. Only the latest hello of each member
@@ -54,8 +56,9 @@ final class Formation {
     private static final Logger LOG = LoggerFactory.getLogger(Formation.class);
 
     /**
-     * The number of polls for which a node listens before it offers to form a cluster. Members try to contact each
-     * other at least every 300 ms, and the next poll queries such a caller within another 100 ms.
+     * The number of polls for which a node only listens before it offers to form a new cluster. The wait lets the
+     * members of an existing cluster find the node first. Those members try to contact the node at least every 300 ms,
+     * and the next poll queries them within another 100 ms.
      */
     static final int LISTENING_POLLS = 4;
 
@@ -93,7 +96,10 @@ final class Formation {
 
     private @Nullable String disagreement;
     private int polls;
-    /** The callers that have responded to a hello request. {@code pendingCallers} holds the remaining callers. */
+    /**
+     * The nodes that are contacting this node and have responded to its hello request. {@code pendingCallers} holds
+     * those that have not responded yet.
+     */
     private final Set<PeerAddress> answeredCallers = new HashSet<>();
 
     private Set<PeerAddress> pendingCallers = Set.of();
@@ -181,8 +187,10 @@ final class Formation {
     }
 
     /**
-     * Returns the hello to send to an address. A node that remembers this node gets the real hello, so that it can
-     * recognize the new directory. Other nodes get the real hello only while this node offers to form a cluster.
+     * Returns the hello to send to an address. The regular hello is sent if the receiver's cluster already knows this
+     * node, so that the receiver can recognize this node's new data directory. The regular hello is also sent while
+     * this node offers to form a cluster. In all other cases, the hello is marked as storage-less, which keeps the
+     * receiver from forming a cluster with this node.
      */
     private synchronized Hello helloTo(PeerAddress address) {
         return isOffering() || remembering.contains(address.toString()) ? self : guest;
@@ -243,7 +251,7 @@ final class Formation {
         }
         ClusterLayout layout = hello.layout();
         if (layout != null && left.test(layout)) {
-            return; // The other members will leave that cluster too.
+            return; // This node has left the seed's cluster, and the seed will leave it too.
         }
         if (layout != null) {
             synchronized (this) {

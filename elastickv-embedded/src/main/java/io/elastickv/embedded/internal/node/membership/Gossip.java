@@ -83,8 +83,8 @@ public final class Gossip {
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             NodeStatus status = NodeStatus.decode(payload);
             if (from.isEmpty()) {
-                // Another process has the sender's name, so no gossip is sent to the sender. Always respond with the
-                // full status instead.
+                // Another process uses the sender's name, so the periodic status messages do not reach the sender. The
+                // sender therefore always gets this node's full status in the response.
                 responder.reply(own().encode());
                 return;
             }
@@ -145,8 +145,8 @@ public final class Gossip {
     }
 
     /**
-     * Returns the response to a status. The response is this node's status if the sender has other directory
-     * replacements or an older catalog revision, and is empty otherwise.
+     * Returns the response to another node's status. If the sender knows an older catalog revision, or has a different
+     * list of replaced data directories, the response is this node's status. Otherwise the response is empty.
      */
     private byte[] answer(NodeStatus status) {
         boolean knowsAll = status.replacements().equals(successions())
@@ -160,7 +160,7 @@ public final class Gossip {
             membership.successions(status.replacements());
         }
         if (identities.isReplaced(from, status.nodeId())) {
-            return; // The sender's directory has been replaced, and the sender is being notified of that.
+            return; // Ignore a sender whose data directory was replaced. The response tells it so.
         }
         peers.recordStatus(from, status);
         router.fullNodes().set(from, status.full() && peers.isUp(from));
@@ -184,7 +184,7 @@ public final class Gossip {
                         && shard.term() >= route.term()
                         && !shards.containsKey(id)
                         && route.forget(from)) {
-                    // Report this now, because a new leader may never be elected.
+                    // Report the loss of the leader now, because a new leader may never be elected.
                     listener.leaderChanged(id, route.term(), null);
                 }
             }

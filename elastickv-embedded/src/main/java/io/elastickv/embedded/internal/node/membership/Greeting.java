@@ -56,8 +56,9 @@ final class Greeting {
     }
 
     /**
-     * Records that this node is joining a cluster. The node then sends its real hello, because the contacted nodes may
-     * be seeds that are waiting for this node.
+     * Records that this node is joining a cluster. From then on, the node's hello is not marked as storage-less unless
+     * the node really stores no data. The contacted nodes may be seeds that are waiting to form a cluster with this
+     * node, and they ignore storage-less nodes.
      */
     void joins() {
         joins = true;

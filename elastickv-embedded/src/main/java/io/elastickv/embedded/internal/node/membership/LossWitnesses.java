@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Checks an operator's claim that nodes are lost against what the surviving members see. The caller's own view is not
  * enough, because the caller may be the node that is cut off.
  *
- * <p>A survivor of cluster version 2 does not report its connections. For such a survivor the check uses what its
- * status reveals: a survivor that knows a leader of a group contradicts the claim that the group has no majority.
+ * <p>A surviving node of cluster version 2 does not report which members it is connected to. For such a node, the check
+ * uses the node's status message instead. If the status shows that the node knows a leader of a group, that contradicts
+ * the operator's claim that the group has no majority.
  */
 final class LossWitnesses {
 
@@ -86,7 +87,8 @@ final class LossWitnesses {
                 return new Objection(false, "node " + survivor.getKey() + " has not sent its status yet. Try again");
             }
             for (Survivors.Replica replica : survivor.getValue().replicas()) {
-                // A status lists the groups that the node leads, and those of which it knows no leader.
+                // A status lists only the groups that the node leads and the groups for which it knows no leader. If a
+                // group is not listed, the node therefore follows a leader of that group.
                 NodeStatus.Shard listed = status.shards().get(replica.group());
                 if (groups.contains(replica.group()) && (listed == null || listed.leads())) {
                     return new Objection(

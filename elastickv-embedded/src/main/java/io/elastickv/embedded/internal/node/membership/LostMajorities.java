@@ -249,9 +249,12 @@ public final class LostMajorities {
     }
 
     /**
-     * Returns whether a group can elect a leader, assuming that the operator accepts the loss of unsynced entries.
-     * Accepting that loss does not always help if some voters are lost and others have lost entries. The lost voters
-     * may have had the missing entries, so the remaining voters would wait for them forever.
+     * Returns whether a group can elect a leader, assuming that the operator accepts the loss of entries that were not
+     * synced to disk. {@code lost} is the number of voters that are gone, and {@code forgetful} is the number of
+     * remaining voters that may have lost such entries.
+     *
+     * <p>If a group has both kinds of voters, accepting the loss does not always help. The voters that are gone may
+     * have had the missing entries, so the remaining voters would wait for them forever.
      */
     public static boolean canElect(int voters, int lost, int forgetful) {
         int quorum = voters / 2 + 1;

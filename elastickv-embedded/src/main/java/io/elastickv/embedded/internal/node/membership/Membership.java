@@ -51,10 +51,16 @@ public final class Membership implements Greeting.Members {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    /** Longer than it takes to receive a message from a running member, even just after this node has started. */
+    /**
+     * The time without a status message after which a member counts as gone. It is longer than it takes to receive a
+     * message from a running member, even just after this node has started.
+     */
     private static final long GONE_MILLIS = 5_000;
 
-    /** Longer than a node that has just started takes to connect to the members that are up. */
+    /**
+     * The time after startup from which this node's view of its connections is reliable. It is longer than a node takes
+     * to connect to the members that are up.
+     */
     private static final long SETTLE_NANOS = 1_500_000_000L;
 
     private final String self;
@@ -212,9 +218,9 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Returns whether this node can reach neither the founders of its cluster nor a majority of any shard. All requests
-     * through the node fail in that state, and the founders may have abandoned the cluster without being able to notify
-     * this node.
+     * Returns whether this node can reach neither any initial member of its cluster nor a majority of any shard. All
+     * requests through the node fail in that state. The initial members may have abandoned the cluster without being
+     * able to notify this node.
      */
     public boolean isStranded() {
         ClusterLayout layout = layout();
@@ -328,7 +334,7 @@ public final class Membership implements Greeting.Members {
         String directoryNow = identities.nodeIdOf(self);
         if (!open.getAsBoolean()
                 || (directory != null && directoryNow != null && !directoryNow.equals(directory.nodeId()))) {
-            return; // Leave an abandoned directory untouched, because its data may still be needed.
+            return; // The node is not open, or the cluster has given up its directory, whose data may still be needed.
         }
         if (openSinceNanos == null) {
             openSinceNanos = System.nanoTime();
@@ -351,9 +357,9 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Forgets the configurations of shards that were merged away. Otherwise their former members would still appear to
-     * hold replicas and could never leave the cluster. A group that still exists is kept, because its leader or its
-     * leaderless replicas keep reporting it.
+     * Forgets the member lists of shards that were merged into other shards. Otherwise the former members would still
+     * appear to hold replicas and could never leave the cluster. A member list is kept as long as this node has a
+     * replica of the shard or another node mentions the shard in its status.
      */
     private void forgetGone(CatalogState catalog) {
         for (int group : catalog.orphans(members.all().keySet())) {

@@ -97,9 +97,14 @@ public final class OtherClusters {
     }
 
     /**
-     * Returns whether {@code other} is missing this node. That is the case if {@code other} has a member with this
-     * node's name and address but with another data directory, and this node founded {@code own} with its current
-     * directory. If {@code anyAddress} is true, the address is not compared.
+     * Returns whether this node really belongs to the cluster {@code other} instead of its current cluster {@code own}.
+     * That is the case if both of these conditions hold:
+     *
+     * <ul>
+     *   <li>This node founded {@code own} with its current data directory.
+     *   <li>{@code other} has a member with this node's name and address, but with another data directory. If
+     *       {@code anyAddress} is true, the address is not compared.
+     * </ul>
      */
     static boolean isMissed(Hello self, ClusterLayout own, ClusterLayout other, boolean anyAddress) {
         Member founder = own.initialMember(self.name());
@@ -126,8 +131,9 @@ public final class OtherClusters {
     }
 
     /**
-     * Returns the hello of {@code stranger} if its cluster is missing this node and is either serving or listed by the
-     * discovery. Returns null otherwise.
+     * Queries {@code stranger}, a node of another cluster, to find out whether this node should return to that cluster.
+     * Returns the stranger's hello if this node is a member of that cluster, and the cluster is either serving requests
+     * or listed by this node's discovery. Returns null otherwise.
      *
      * <p>Nodes drop messages from members of other clusters, so the request is sent through a temporary channel that
      * belongs to no cluster. If this node has left the stranger's cluster, the stranger is notified of that.

@@ -130,8 +130,8 @@ public final class CatalogFollower implements CatalogMirror.Listener {
     }
 
     /**
-     * Returns the ownership claims of all shards. The slots come from the catalog, and the replica locations come from
-     * each group's configuration.
+     * Returns, for the router, the slots that each shard owns and the nodes that hold its replicas. The slots come from
+     * the catalog, and the nodes come from each group's configuration.
      */
     public static List<Claim> claims(CatalogState state, ShardMembers members) {
         List<Claim> claims = new ArrayList<>();
@@ -150,7 +150,10 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         hosts.values().forEach(host -> applyTo(host, after));
     }
 
-    /** Updates each route's keys under hot-key relief. Every node spreads reads of these keys over all replicas. */
+    /**
+     * Passes the heavily read keys that the catalog lists to the routes of their shards. Every node spreads the reads
+     * of these keys over all replicas.
+     */
     private void relieve(CatalogState after) {
         for (CatalogShard shard : after.shards().values()) {
             ShardRoute route = router.route(shard.id());
@@ -209,8 +212,8 @@ public final class CatalogFollower implements CatalogMirror.Listener {
                 channel.forgetPeer(node.name());
             }
         }
-        // Compare layouts rather than catalog revisions, because the first revision that a restarted node receives may
-        // already lack the node.
+        // Detect this node's own removal by comparing the stored member lists rather than two catalog revisions. The
+        // first revision that a restarted node receives may already lack the node.
         Member was = earlier == null ? null : earlier.member(self).orElse(null);
         if (was != null && layout.member(self).isEmpty()) {
             released.accept(after.hasReleased(self, was.since()));
@@ -219,7 +222,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
 
     private void fireOperationEvents(CatalogState before, CatalogState after) {
         if (before.revision() == 0) {
-            return; // The operations in the first copy of the catalog are not new.
+            return; // This is the node's first copy of the catalog, so its operations are not reported as new.
         }
         after.running().forEach((id, operation) -> {
             if (id >= before.nextOperation()) {

@@ -53,9 +53,11 @@ public final class ClusterActions implements Actions {
     }
 
     /**
-     * Returns the leader of a group, or null if it is unknown. The router forgets a shard as soon as the shard owns no
-     * slots. The driver must still reach such a shard to confirm the merge and to have its last slots sent, so this
-     * method then probes the shard's replicas.
+     * Returns the leader of a group, or null if it is unknown.
+     *
+     * <p>The router forgets the source shard of a merge as soon as that shard owns no slots. The placement driver must
+     * still reach the shard, to confirm the merge and to have the data of the last slots sent. If the router has no
+     * route, this method therefore asks the shard's replicas.
      */
     private @Nullable String leader(int shard) {
         ShardRoute route = routes.apply(shard);

@@ -78,8 +78,8 @@ final class ClusterObservations implements Observations {
     }
 
     /**
-     * Adds a member's replica, keeping one replica per node. A node that lost its data directory may have two members,
-     * and the member in the current directory takes precedence.
+     * Adds a member's replica to {@code byNode}, which holds one replica per node. A node that lost its data directory
+     * may have two members in the group: the lost replica and its replacement. The replacement takes precedence.
      */
     private void add(int group, Map<String, ReplicaState> byNode, String member, boolean voter) {
         String node = MemberId.node(member);
@@ -139,7 +139,8 @@ final class ClusterObservations implements Observations {
 
     @Override
     public int versionOf(Set<String> nodes) {
-        // Connected storage-less nodes count too, because they would be refused after the version is raised.
+        // Include the versions of connected storage-less nodes. Raising the cluster version above what such a node
+        // supports would lock the node out.
         Map<String, Integer> versions = peers.versions(maxVersion);
         return versions.keySet().containsAll(nodes) ? Collections.min(versions.values()) : ClusterVersion.FIRST;
     }

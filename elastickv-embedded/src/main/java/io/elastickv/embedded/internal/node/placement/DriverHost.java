@@ -163,8 +163,8 @@ final class DriverHost implements AutoCloseable {
     }
 
     /**
-     * Publishes the driver's catalog state. That state is always committed, because the driver discards it when the
-     * outcome of a commit is unknown.
+     * Publishes the placement driver's copy of the catalog to this node and its peers. That copy contains only
+     * committed changes, because the driver discards the copy when the outcome of a commit is unknown.
      */
     private void publish() {
         CatalogState state = driver.state();
@@ -262,8 +262,8 @@ final class DriverHost implements AutoCloseable {
         DryRun run = driver.plan(clock.getAsLong());
         List<Plan.Step> steps = new ArrayList<>(run.catalog().operations());
         steps.addAll(run.shards().operations());
-        // For the catalog's own group, report only skipped repairs. They explain why the group lacks a replica or keeps
-        // a node from leaving.
+        // Of the steps that were skipped for the catalog's own group, report only the repairs. A skipped repair
+        // explains why that group lacks a replica, or why it keeps a node from leaving the cluster.
         Stream<Plan.NotDone> notDone = Stream.concat(
                 run.catalog().notDone().stream().filter(not -> not.rule().isRepair()), run.shards().notDone().stream());
         return new PlanInfo(

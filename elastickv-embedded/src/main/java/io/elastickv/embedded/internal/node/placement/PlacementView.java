@@ -130,7 +130,8 @@ public final class PlacementView {
 
     static NodeInfo describe(NodeInfo node, CatalogState state) {
         CatalogNode known = state.nodes().get(node.name());
-        // A node learns the member list slightly earlier than the rest of the same catalog revision.
+        // A new member may be in the member list but not yet in the catalog state, because a node learns the member
+        // list slightly earlier than the rest of the same catalog revision.
         boolean isNewMember = known == null && node.member() && state.revision() > 0;
         if (known == null && !isNewMember) {
             return node;
@@ -205,7 +206,8 @@ public final class PlacementView {
 
     public void drain(String node, Duration timeout) {
         long deadlineNanos = deadline(timeout);
-        // Wait for the drain's revision, because the local copy of the catalog may predate the node's joining.
+        // The drain is finished when the node is absent from the catalog. An outdated local copy from before the node
+        // joined also lacks the node, so wait for at least the revision that records the drain.
         long revision = ByteBuffer.wrap(
                         ask(Kind.DRAIN, deadlineNanos, node).body().toByteArray())
                 .getLong();

@@ -115,7 +115,8 @@ final class ChildReplicas {
             }
             ShardHost present = hosts.get(shard);
             if (present != null || running.isYetToStart(shard)) {
-                // This includes a replica that is about to start. A group must never have two replicas on one node.
+                // The child already has a replica here, which is running or about to start. Do not create another,
+                // because a group must never have two replicas on one node.
                 splitOffs.hasReplica(handed);
                 if (present != null && ReplicaReopener.needsItsParent(present)) {
                     again.accept(present, handed);
@@ -156,7 +157,7 @@ final class ChildReplicas {
         saveChildren();
         checkChildren();
         LOG.info(
-                "node {}: shard {} is here, split off from shard {}: {}",
+                "node {}: created the replica of shard {}, which was split off from shard {}: {}",
                 self,
                 shard,
                 handed.origin().parent(),

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 public final class GroupFrames {
 
     /**
-     * The size limit of the address caches, which is larger than any group. Clearing a full cache drops former members.
+     * The maximum size of the address caches, which exceeds the number of members of any group. A full cache is
+     * cleared, which removes the addresses of former members.
      */
     private static final int MOST_KNOWN = 64;
 

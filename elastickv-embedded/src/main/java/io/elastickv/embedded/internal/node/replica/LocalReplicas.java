@@ -117,8 +117,9 @@ public final class LocalReplicas {
         removal.finish(register.gone());
         List<ShardHost> made = createAll(register.held().held().keySet());
         try {
-            // A child that the replay split off is recorded only in its parent's log, which may be truncated once the
-            // child has a checkpoint. The replica list must therefore be saved before any child is reported as durable.
+            // Replaying a parent's log may have created child replicas that are not yet in the replica list on disk.
+            // Such a child is recorded only in the parent's log, which may be truncated once the child has a
+            // checkpoint. The list must therefore be saved before any child is reported as durable.
             register.save();
         } catch (RuntimeException e) {
             made.forEach(ShardHost::close);
@@ -142,7 +143,8 @@ public final class LocalReplicas {
                         .filter(shard -> !left.contains(register.origin(shard).parent()))
                         .toList();
                 if (wave.isEmpty()) {
-                    throw new IllegalStateException("shards " + left + " were split off from one another");
+                    throw new IllegalStateException(
+                            "shards " + left + " cannot be recovered, because their parent shards form a cycle");
                 }
                 wave.forEach(left::remove);
                 List<ShardFactory.Request> requests = new ArrayList<>();
@@ -159,7 +161,7 @@ public final class LocalReplicas {
                 made.addAll(factory.createAll(requests));
                 for (SplitOffs.Handed handed : splitOffs.waiting()) {
                     if (register.key(handed.shard()) != null) {
-                        continue; // The replica is already registered and is created in a later wave.
+                        continue; // The replica is already in the replica list, and a later iteration creates it.
                     }
                     if (register.admit(handed)) {
                         left.add(handed.shard());
@@ -237,8 +239,9 @@ public final class LocalReplicas {
                     "its replica of shard " + origin.parent() + " has not yet split off shard " + shard);
         }
         if (present != null) {
-            // The replica was registered for a split that the local parent has since skipped. It has never voted or
-            // acknowledged an entry.
+            // The replica is in the replica list but never received its initial state, because the local parent skipped
+            // the split by installing a snapshot. The replica has never voted or acknowledged an entry, so it can start
+            // empty under its existing key.
             start(factory.create(register.request(shard, null), Math.max(1, hosts.size())), group -> {});
             return present;
         }
@@ -360,8 +363,9 @@ public final class LocalReplicas {
                 register.removeUnused(shard);
                 delete(shard);
             } else if (committed != null && !running.isYetToStart(shard) && isGone(committed, entry.getValue())) {
-                // A leader that has removed itself must first transfer its leadership. A parent must stay until its
-                // children no longer need its log.
+                // Delay the removal in two cases. A leader that has removed itself from the group must first transfer
+                // its leadership. A shard that has split must keep its replica until the child shards no longer need
+                // its log for recovery.
                 boolean needed = host != null
                         && (host.group().status().role() == Role.LEADER
                                 || !host.stateMachine().unsafeChildren().isEmpty());
@@ -409,9 +413,9 @@ public final class LocalReplicas {
     }
 
     /**
-     * Returns whether a replica was created for a leader that never added it to the group, for example because the
-     * reply arrived too late. Such a replica has written nothing and knows no leader. {@code host} is null if creating
-     * the replica failed and its registration could not be undone.
+     * Returns whether a replica was created at a leader's request but never added to the group, for example because
+     * this node's reply arrived too late. Such a replica has written nothing and knows no leader. {@code host} is null
+     * if the replica could not be created but is still in the replica list.
      */
     private boolean isForgotten(@Nullable ShardHost host, int shard, Configuration committed, ReplicaKey key) {
         return key.version() > committed.version()

@@ -47,7 +47,7 @@ public final class NodeCheckpoints {
             Map<Integer, ShardHost> shards) {
         this.config = config;
         if (config.storage().acceptMemoryLoss()) {
-            warnAtNanos += WARN_NANOS; // Delay the warning, because the groups usually have a leader by then.
+            warnAtNanos += WARN_NANOS; // Warn later, because the groups usually elect a leader soon.
         }
         this.log = log;
         this.threads = threads;
@@ -118,8 +118,9 @@ public final class NodeCheckpoints {
     }
 
     /**
-     * Starts a checkpoint that is due, expires snapshot leases, and warns about groups that are waiting after a loss of
-     * memory. Must be called every {@value #POLL_MILLIS} ms, by one thread at a time.
+     * Runs the periodic work. Starts a checkpoint that is due, and releases the checkpoints that other nodes have
+     * stopped fetching. Also warns about groups that cannot elect a leader because writes that were only in memory may
+     * have been lost. Must be called every {@value #POLL_MILLIS} ms, by one thread at a time.
      */
     public void poll() {
         checkpointer.poll();

@@ -108,8 +108,9 @@ public record NodeParts(
     }
 
     /**
-     * Returns the command that marks a loss of memory in the log, if the cluster version supports it. The version is
-     * read from the data directory, because the catalog may have no leader either.
+     * Returns the command that records in a group's log that acknowledged writes may have been lost. Returns an empty
+     * result if the cluster version does not support the command. The version is read from the data directory rather
+     * than the catalog, because the catalog's group may have no leader after such a loss.
      */
     private Optional<byte[]> lossMarker(long wallMillis) {
         return directory.requiredVersion() < ClusterVersion.SECOND

@@ -16,8 +16,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable list of this node's replicas, with their keys and split origins. Only one thread at a time may modify the
- * list, but any thread may read it.
+ * The durable list of this node's replicas. For each replica, the list has the key that identifies the replica in its
+ * group, and the shard's split origin (its initial slots and members). Only one thread at a time may modify the list,
+ * but any thread may read it.
  */
 final class ReplicaRegister {
 
@@ -89,8 +90,8 @@ final class ReplicaRegister {
     }
 
     /**
-     * Returns the split origin of {@code shard}, taken from the layout, the replica list or {@code told}, in that
-     * order. Returns null if none of them has it.
+     * Returns the initial slots and members of {@code shard}. They are taken from the cluster's layout, the replica
+     * list or {@code requestedOrigin}, in that order. Returns null if none of these has them.
      */
     @Nullable
     SplitOrigin origin(int shard, @Nullable SplitOrigin requestedOrigin) {
@@ -188,8 +189,9 @@ final class ReplicaRegister {
     ShardFactory.Request request(int shard, SplitOffs.@Nullable Handed handed) {
         SplitOrigin origin = origin(shard);
         String member = MemberId.of(self, Objects.requireNonNull(key(shard)).text());
-        // A child without its initial state must not consider itself an initial member, because the initial members can
-        // elect a leader among themselves.
+        // A split-off replica that never received the state from its parent must not consider itself an initial member
+        // of the group. The initial members can elect a leader among themselves, so a replica without the data could
+        // otherwise take part in that election.
         boolean begun =
                 !origin.isSplitOff() || handed != null || log.group(shard).firstIndex() > 1;
         boolean initial = begun && origin.members().contains(member);

@@ -66,11 +66,11 @@ final class ReplicaRemoval {
                         GroupName.of(shard));
                 CompletableFuture<Boolean> end = end(shard);
                 while (log.isStepped() && !end.isDone() && log.step()) {
-                    // Step the log manually until the batch is written.
+                    // A simulated log has no writer thread, so drive it until the batch is written.
                 }
                 ends.add(end);
             }
-            begin(shard); // If the deletion fails, no new replica may be created on top of the remaining files.
+            begin(shard); // Marking the shard prevents a new replica on top of files that could not be deleted.
             deleteCheckpoints(shard);
         }
         try {

@@ -64,8 +64,9 @@ final class ReplicaReopener {
     }
 
     /**
-     * Returns whether the replica can be reopened without its parent's log. This is false only for a split-off child
-     * that has no checkpoint yet, unless that child must fetch a snapshot from its leader anyway.
+     * Returns whether the replica can be reopened without replaying the log of the shard that it was split off from.
+     * That log is needed only by a split-off replica that has no checkpoint yet and is not about to replace its state
+     * with a snapshot from its leader.
      */
     static boolean hasStateOfItsOwn(ShardHost host) {
         return !host.origin().isSplitOff()
@@ -169,13 +170,15 @@ final class ReplicaReopener {
     }
 
     /**
-     * Discards everything that the replica has stored except its term and vote, so that it fetches its whole state from
-     * the leader. If the node crashes midway, the replica loads its newest checkpoint, detects again that its history
-     * differs from the group's, and repeats this step.
+     * Discards everything that the replica has stored except its term and vote, so that the replica fetches its whole
+     * state from the leader. This is necessary when the group has continued without entries that the replica still has.
+     * If the node crashes midway, the replica loads its newest checkpoint, detects the difference again, and repeats
+     * this step.
      */
     private void startOver(int shard, HistoryReplacedException replaced) {
         LOG.warn(
-                "node {}: {} continued after an accepted loss of memory, without some entries that this replica"
+                "node {}: {} lost writes that were only in memory, and the loss was accepted. The group has"
+                        + " continued without some log entries that this replica"
                         + " still has: {}. The replica discards its data and fetches the state of its leader",
                 self,
                 GroupName.of(shard),

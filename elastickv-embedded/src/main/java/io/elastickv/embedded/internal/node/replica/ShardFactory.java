@@ -27,7 +27,7 @@ public final class ShardFactory {
     /**
      * Describes a replica to create.
      *
-     * @param origin the split origin of the shard
+     * @param origin the slots and members with which the shard's log began
      * @param memberId the replica's id as a member of the group
      * @param initial the members before the first log entry, or {@link Configuration#EMPTY} for a replica that was
      *     added later

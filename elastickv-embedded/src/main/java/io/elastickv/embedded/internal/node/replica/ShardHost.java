@@ -120,9 +120,11 @@ public final class ShardHost {
     }
 
     /**
-     * Estimates the number of bytes that a new replica would fetch: the newest checkpoint and the log after it, minus
-     * the data that a split has moved away since. The checkpoint and the log contain that data until the next
-     * checkpoint, which may be much later. Counting the data would make the shard split again and again.
+     * Estimates the number of bytes that a new replica would fetch. The estimate is the size of the newest checkpoint
+     * and the log after it, minus the data that splits have since moved to other shards.
+     *
+     * <p>The checkpoint and the log still contain the moved data until the next checkpoint, which may be much later. If
+     * that data were counted, the shard would still appear too large and would be split again and again.
      */
     static long sizeBytes(ReplicaStatus status, long keys, long epoch) {
         if (status.checkpoints().isEmpty()) {
@@ -165,8 +167,8 @@ public final class ShardHost {
     }
 
     /**
-     * Records that the replica follows the catalog up to {@code revision}, and returns whether that revision is later
-     * than all earlier ones. Must be called on the control thread.
+     * Records that the settings of catalog revision {@code revision} are being applied to this replica. Returns whether
+     * the revision is newer than all revisions recorded before. Must be called on the control thread.
      */
     public boolean follows(long revision) {
         boolean later = revision > followedRevision;
@@ -192,7 +194,8 @@ public final class ShardHost {
     }
 
     /**
-     * Starts cleaning up after splits whenever the replica has no entries to apply. Must be called on the event loop.
+     * Starts the background cleanup that moves the entries which a split left in storage shared by two shards. The
+     * cleanup runs whenever the replica has no log entries to apply. Must be called on the event loop.
      */
     void startCleanup() {
         tidying = true;
@@ -215,7 +218,8 @@ public final class ShardHost {
         long applied = stateMachine.appliedIndex();
         boolean idle = applied == appliedAtLastTick;
         appliedAtLastTick = applied;
-        // A failure is not retried. The next command then fails in the same way, which fails the replica.
+        // If this cleanup step throws, no further step is scheduled. The next command then hits the same error while it
+        // is applied, which marks the replica as failed.
         boolean more = stateMachine.moveSplitEntries(idle ? TIDY_ENTRIES : 0);
         long pause = more ? TIDY_PAUSE_NANOS : TIDY_LOOK_NANOS - Math.floorMod(nowNanos, TIDY_LOOK_NANOS);
         loop().tickAt(this::tidyUp, nowNanos + pause);
@@ -223,7 +227,8 @@ public final class ShardHost {
 
     /** Frees the replica's memory. Must be called after its group is closed. */
     public void close() {
-        // Otherwise the next line would wait for a checkpoint that is no longer needed.
+        // Abort any checkpoint in progress first. Closing the checkpoints would otherwise wait for a checkpoint that is
+        // no longer needed.
         stateMachine.endCapture("the replica was closed");
         checkpoints.close();
         try {

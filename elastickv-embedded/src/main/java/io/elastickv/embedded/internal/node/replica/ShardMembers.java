@@ -35,7 +35,10 @@ public final class ShardMembers {
         return configuration.voters().stream().map(MemberId::node).distinct().toList();
     }
 
-    /** Returns the epoch under which a route stores the replicas of this configuration. */
+    /**
+     * Returns the version number with which this configuration's replicas are stored in a route. A later configuration
+     * has a higher number.
+     */
     static long epoch(Configuration configuration) {
         return 1 + configuration.version();
     }

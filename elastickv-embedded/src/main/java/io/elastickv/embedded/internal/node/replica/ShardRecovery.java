@@ -30,15 +30,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restores a replica's state from disk. Recovery loads the newest readable checkpoint that the log continues from, and
- * replays the log entries after it that are known to be committed. If the newest checkpoint is corrupt, recovery uses
- * the previous checkpoint, to which the log also reaches back. If no checkpoint is usable, the state is lost. The
- * replica then keeps its log and its vote, and fetches a snapshot from the leader. Recovery fails in that case if the
- * replica is the only member of its group.
+ * Restores a replica's state from disk. Recovery loads the newest readable checkpoint from which the log continues
+ * without a gap. It then replays the later log entries that are known to be committed. The log also reaches back to the
+ * previous checkpoint, so recovery can use that checkpoint if the newest one is corrupt.
  *
- * <p>A shard that was split off starts from the state that its parent had at the split. If the replay of the parent's
- * log reached the split, the state machine passed to this class already has that state, and recovery continues as
- * described above. See {@link SplitHost}.
+ * <p>If no checkpoint is usable, the replica's state is lost. The replica then keeps its log and its vote, and fetches
+ * a snapshot from the leader. If the replica is the only member of its group, recovery fails instead.
+ *
+ * <p>A shard that was split off starts from the state that its parent had at the split. The parent is recovered first.
+ * If replaying the parent's log reaches the split, the state machine that is passed to this class already contains the
+ * child's initial state. Recovery then loads checkpoints and replays the log as for any other shard. See
+ * {@link SplitHost}.
  *
  * <p>Recovery may run on any thread that may block. Different groups may be recovered concurrently.
  */
@@ -149,9 +151,11 @@ public final class ShardRecovery {
 
     /**
      * Appends the configuration {@code alone}, which makes the local replica the only member of its group. All entries
-     * in the local log become committed when the replica leads. The former members have not agreed to this change and
-     * must never accept messages from the replica, so the replica needs a new identity. The replica is also marked as
-     * having lost its memory, so that its first term records the loss.
+     * in the local log become committed when the replica becomes the leader.
+     *
+     * <p>The former members have not agreed to this change and must never accept messages from the replica, so the
+     * replica needs a new identity. The replica is also marked as possibly lacking acknowledged entries, so that it
+     * records the data loss in the log during its first term.
      */
     static void continueAlone(int group, NodeLog log, Configuration alone) {
         GroupLog present = log.group(group);
@@ -184,8 +188,9 @@ public final class ShardRecovery {
         }
         Waiting missing = new Waiting();
         if (applied > 0 && (applied > log.lastIndex() || termAt(applied) != appliedTerm)) {
-            // The state was fetched from another replica or handed over by a split, and the process ended before the
-            // log recorded that.
+            // The log does not contain the last entry that the state includes. The state was fetched from another
+            // replica or handed over by a split, and the process ended before the log was updated. Make the log
+            // continue from that state.
             missing.batch.addBase(group, applied, appliedTerm);
         }
         if (splitIndex > 0
@@ -250,7 +255,8 @@ public final class ShardRecovery {
             } catch (IOException | RuntimeException e) {
                 Optional<String> advice = FileErrors.advice(e);
                 if (advice.isPresent()) {
-                    // The checkpoint is not damaged, so the replica must not continue as if it had lost its state.
+                    // The error comes from the environment, and the checkpoint itself is not damaged. Fail the
+                    // recovery, because the replica must not continue as if it had lost its state.
                     throw new IllegalStateException(
                             GroupName.of(group) + ": a checkpoint cannot be read: " + e.getMessage() + ". "
                                     + advice.get() + ".",
@@ -289,15 +295,17 @@ public final class ShardRecovery {
                 return knownAt(before, manifests, initial);
             }
         }
-        // Use the configuration of a later entry. The entries in between are committed, so the log is never truncated
-        // to before that entry.
+        // No checkpoint was taken exactly at the start of the log, so use the members as of the loaded checkpoint,
+        // which is later. This is safe because the entries up to that checkpoint are committed. The log is never rolled
+        // back to a point at which the earlier members would apply.
         return loaded == null ? Configuration.EMPTY : knownAt(loaded.index(), manifests, initial);
     }
 
     /**
-     * Returns the members as of the checkpoint at {@code index}. A fetched checkpoint has no configuration if its
-     * writer did not know the members. That writer had seen no membership change since the beginning of the log, so the
-     * earlier configuration still applies.
+     * Returns the group's members as of the checkpoint at {@code index}. A checkpoint that was fetched from another
+     * replica contains no members if that replica did not know them. In that case, the other replica had seen no
+     * membership change since the beginning of the log. The members from an earlier checkpoint, or else the initial
+     * members, therefore still apply.
      */
     private static Configuration knownAt(long index, List<CheckpointManifest> newestFirst, Configuration initial) {
         for (CheckpointManifest manifest : newestFirst) {
@@ -373,7 +381,7 @@ public final class ShardRecovery {
     private static void submit(int group, NodeLog log, Waiting waiting) {
         log.submit(waiting.batch);
         while (log.isStepped() && !waiting.done.isDone() && log.step()) {
-            // Step the log manually until the batch is written.
+            // A simulated log has no writer thread, so drive it until the batch is written.
         }
         try {
             waiting.done.join();

@@ -14,10 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the entries that a split left in a shared bucket, so that the shards can migrate them. The search runs outside
- * the event loops and starts after a delay, because it is not urgent and the processors are busy right after a split.
- * All replicas apply a split at about the same time, so the delay depends on the node's name. That way, some nodes are
- * usually free to serve requests. Not thread-safe.
+ * Finds the entries that a split left in a storage bucket which two shards now share, so that the shards can move the
+ * entries apart. Not thread-safe.
+ *
+ * <p>The search runs outside the event loops. It starts after a delay, because it is not urgent and the processors are
+ * busy right after a split. All replicas apply a split at about the same time, so each node derives a different delay
+ * from its name. The nodes then search at different times, and some of them are usually free to serve requests.
  */
 public final class SplitCleanup {
 

@@ -17,7 +17,8 @@ public interface SplitListener {
      * A shard and the slots that it owns.
      *
      * @param shard the id of the shard
-     * @param epoch the ownership epoch; if two shards claim a slot, the shard with the higher epoch owns it
+     * @param epoch the version number of the shard's slot ownership; if two shards both report that they own a slot,
+     *     the shard with the higher epoch owns it
      * @param slots all slots that the shard owns
      * @param replicas the nodes of the shard's voters, starting with the preferred leader
      */

@@ -38,7 +38,10 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
             return origin.shard();
         }
 
-        /** Releases the parent's log, because the child is durable or will have no replica on this node. */
+        /**
+         * Allows the parent shard to compact its log again, because the child shard has a checkpoint or will have no
+         * replica on this node.
+         */
         void settle() {
             parent.childIsSafe(shard());
         }
@@ -87,8 +90,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     }
 
     /**
-     * Ends the recovery phase. For each later split, {@code later} runs a task that passes the child's id to
-     * {@code by}.
+     * Ends the recovery phase. From then on, each split submits a task to {@code later}, and that task passes the ID of
+     * the new shard to {@code by}.
      */
     public void live(Later later, IntConsumer by, Proposer knownBy) {
         taker = by;
@@ -104,7 +107,7 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
         boolean here = later != null && proposer.isHere(parent.shardId(), child.appliedIndex());
         waiting.put(origin.shard(), new Handed(parent, origin, child, later != null, here));
         if (later == null) {
-            return; // Recovery collects the child from the waiting map.
+            return; // The split is being replayed, and the recovery takes the child from the waiting map.
         }
         ShardStateMachine.Ownership left = parent.ownership();
         listener.onShardCreated(
@@ -122,7 +125,7 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     public void ownerChanged(ShardStateMachine shard) {
         ShardStateMachine.Ownership now = shard.ownership();
         if (live != null && !now.slots().isEmpty()) {
-            // The shard's replicas are not known here. They have not changed, so none are reported.
+            // Report an empty list of replicas. The shard's replicas are not known here, and they have not changed.
             listener.onOwnerChanged(new SplitListener.Owner(
                     shard.shardId(), now.epoch(), now.slots().ranges(), List.of()));
         }
