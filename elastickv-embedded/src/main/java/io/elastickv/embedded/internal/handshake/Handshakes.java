@@ -119,7 +119,8 @@ public final class Handshakes implements AutoCloseable {
     }
 
     /**
-     * The peer closed the connection without a reply. The first release does so because it does not know announcements.
+     * Thrown when the peer closes the connection without a reply. A node of the first release does so because it does
+     * not recognize the first message of the handshake, the {@link Announcement}.
      */
     private static final class HungUpException extends IOException {
         private static final long serialVersionUID = 1L;

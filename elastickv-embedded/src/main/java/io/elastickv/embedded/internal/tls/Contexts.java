@@ -39,7 +39,8 @@ public final class Contexts {
     }
 
     private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
-        KeyStore store = KeyStore.getInstance("JKS"); // PKCS12 would waste time on key stretching.
+        // Use JKS for this in-memory store, because PKCS12 would waste time on key stretching.
+        KeyStore store = KeyStore.getInstance("JKS");
         store.load(null, null);
         return store;
     }
@@ -58,7 +59,9 @@ public final class Contexts {
         try {
             return KeyStore.getInstance(file.toFile(), password.toCharArray());
         } catch (IOException | GeneralSecurityException e) {
-            // A placeholder is the likely cause. The check comes last, because a password that opens the file is right.
+            // If the password looks like a configuration placeholder that was not replaced, report that as the likely
+            // cause. This is checked only after the file has failed to open, because a real password may look like a
+            // placeholder.
             Placeholders.requireResolved("the password of " + file, password);
             throw new IOException(
                     file + " cannot be opened as a PKCS12 or JKS file with the given password: " + e.getMessage(), e);

@@ -17,8 +17,8 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
 /**
- * A view of a context that also carries the name required in the peer's certificate. The Redis adapter receives only a
- * supplier of contexts, so the name must travel with the context.
+ * An {@link SSLContext} that delegates to another context and also carries the name that a peer's certificate must
+ * contain. The Redis adapter receives only a supplier of contexts, so the name has to be passed as part of the context.
  */
 public final class NamedPeerContext extends SSLContext implements PeerNameCheck {
     private final String requiredName;

@@ -34,7 +34,8 @@ public final class PeerCertificates {
     public static @Nullable String objection(
             TlsSession session, @Nullable String requiredName, String host, InetAddress address) throws IOException {
         X509Certificate peer = session.peerCertificate();
-        // The JDK does not check the validity period of a certificate that is itself in the trust store.
+        // Check the validity period here, because the JDK does not check it for a certificate that is itself in the
+        // trust store.
         String outOfDate = outOfDate(peer);
         if (outOfDate != null) {
             return outOfDate;
@@ -52,8 +53,8 @@ public final class PeerCertificates {
     }
 
     /**
-     * Returns whether the peer has this node's subject and names, which marks a certificate that the whole cluster
-     * shares. A renewed certificate also matches.
+     * Returns whether the peer's certificate has the same subject and names as this node's certificate. That is the
+     * case if the whole cluster shares one certificate, even if one of the two nodes has a renewed copy.
      */
     private static boolean hasSameNames(X509Certificate peer, @Nullable X509Certificate own) throws IOException {
         return own != null

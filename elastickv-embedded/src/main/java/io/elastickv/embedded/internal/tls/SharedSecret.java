@@ -55,8 +55,9 @@ public final class SharedSecret {
                 .generateSecret(
                         new PBEKeySpec(secret.toCharArray(), SUBJECT.getName().getBytes(UTF_8), ITERATIONS, KEY_BITS))
                 .getEncoded();
-        // The JDK computes a public key only for a private key that it generates, so supply the seed as its random
-        // bytes.
+        // The JDK cannot compute the public key for an existing private key, but only generates whole key pairs. To get
+        // the same pair on every node, give the generator a random source that returns the seed derived from the
+        // secret.
         KeyPairGenerator generator = KeyPairGenerator.getInstance(ALGORITHM, "SunEC");
         generator.initialize(NamedParameterSpec.ED25519, new SecureRandom() {
             @Override

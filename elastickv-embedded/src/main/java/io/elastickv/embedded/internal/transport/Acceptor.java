@@ -28,7 +28,10 @@ import org.slf4j.LoggerFactory;
 final class Acceptor extends ServerSocket {
     private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
 
-    /** The maximum number of unfinished handshakes. Fewer peers than this connect within the same few milliseconds. */
+    /**
+     * The maximum number of unfinished handshakes. A real peer finishes its handshake within a few milliseconds, and
+     * fewer peers than this connect in so short a time.
+     */
     private static final int MAX_UNIDENTIFIED = 64;
 
     private static final long ERROR_PAUSE_NANOS = 100_000_000L;
@@ -41,8 +44,8 @@ final class Acceptor extends ServerSocket {
     private final Deque<Socket> unidentified = new ArrayDeque<>();
 
     /**
-     * The socket that actually listens. It belongs to a channel, so the accepted sockets have the channels that a
-     * {@link Wire} needs.
+     * The socket that actually listens. It belongs to an NIO channel, so the accepted sockets have NIO channels too. An
+     * event loop needs such a channel to read and write a connection without blocking (see {@link Wire}).
      */
     private final ServerSocket listening;
 
@@ -92,7 +95,8 @@ final class Acceptor extends ServerSocket {
                 if (isClosed()) {
                     throw new SocketException("the node does not listen any more");
                 }
-                // For example, the process has temporarily run out of file descriptors or threads.
+                // The error may be temporary, for example a lack of file descriptors or threads, so pause and try
+                // again.
                 if (warnings.pass(System.nanoTime() - createdNanos)) {
                     log.warn(
                             "cannot accept a connection at {}; retrying. Check the limits on open files and threads.",

@@ -21,8 +21,8 @@ public interface ChannelListener {
     void groupMessage(String from, int groupId, ByteBuffer payload);
 
     /**
-     * Called when JGroups has installed a view. A node that restarted between two views is in both {@code left} and
-     * {@code joined}.
+     * Called when JGroups has installed a view, which is its list of the connected processes. A node that restarted
+     * between two views is in both {@code left} and {@code joined}.
      *
      * @param joined the names that are new in the view
      * @param left the names that have left the view
@@ -32,8 +32,8 @@ public interface ChannelListener {
 
     /**
      * Called when the failure detector finds that a peer has become reachable or unreachable. For each peer, the values
-     * alternate and start with {@code true}. A peer that comes back with a new incarnation is reported as {@code false}
-     * and then as {@code true}. All calls come from the same thread.
+     * alternate and start with {@code true}. A peer that has restarted is reported as {@code false} and then as
+     * {@code true}. All calls come from the same thread.
      */
     void peerReachable(String peer, boolean reachable);
 

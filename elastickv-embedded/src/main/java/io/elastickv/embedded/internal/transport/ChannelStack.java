@@ -35,8 +35,8 @@ import org.jgroups.util.Util;
 
 /**
  * Builds the JGroups protocol stack of a node. The stack uses only the node's address and a single port, and no
- * multicast. It has no FD_SOCK2, because the connections of {@link NodeTcp} also reveal a dead process and need no
- * second port (docs/adr/0010).
+ * multicast. The stack omits JGroups' socket-based failure detector FD_SOCK2, which would need a second port. The
+ * connections of {@link NodeTcp} already reveal a dead process (docs/adr/0010).
  */
 final class ChannelStack {
     static final byte[] STORAGELESS_KEY = Util.stringToBytes("elastickv-storageless");
@@ -60,8 +60,9 @@ final class ChannelStack {
             TransportThreads threads)
             throws Exception {
         ChannelConfig.Timeouts timeouts = config.timeouts();
-        // Use a placeholder port here and set the real port below. TCPPING warns about port 0, although that matters
-        // only if it derives other members' ports from this port.
+        // Use a placeholder port here and set the real port, which may be 0, below. This avoids a warning about port 0
+        // from JGroups' TCPPING. The warning matters only if TCPPING derives other members' ports from this port, which
+        // it does not do here.
         tcp.setBindAddr(InetAddress.getByName(config.bindAddress().host()))
                 .setBindPort(1)
                 .setPortRange(0);
@@ -100,10 +101,11 @@ final class ChannelStack {
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(4 << 20);
         GMS gms = new GMS()
                 .setJoinTimeout(timeouts.joinTimeoutMillis())
-                // Our GOODBYE item has already notified the peers, so the coordinator's reply adds nothing.
+                // Wait only briefly for the JGroups coordinator to confirm that this node has left. The peers already
+                // know, because this node sends them a GOODBYE message before it leaves.
                 .setLeaveTimeout(100)
-                // A node that finds only other joining nodes retries immediately. Allow enough attempts to outlast
-                // their searches.
+                // If a node finds no coordinator but only other nodes that are joining too, JGroups retries the join
+                // immediately. Allow enough attempts for those nodes to finish their own search for a coordinator.
                 .setMaxJoinAttempts(6)
                 .setViewAckCollectionTimeout(1_000)
                 .printLocalAddress(false)
@@ -155,7 +157,8 @@ final class ChannelStack {
     static final class Seeds extends TCPPING {
         private static final long CHECK_MILLIS = 5;
         /**
-         * The number of extra checks before the search ends. A member that has sent its own request to this node may be
+         * The number of additional checks for replies after every seed has replied or is known to be down. The search
+         * for members continues for this short time, because a member that has sent its own request to this node may be
          * about to reply.
          */
         private static final int EXTRA_CHECKS = 4;
@@ -210,8 +213,9 @@ final class ChannelStack {
         }
 
         /**
-         * Handles a reply, and sends this node's address to a coordinator that was reported by another member. That
-         * coordinator receives the join request next, and could not reply without the address.
+         * Handles a reply to the search for members. If the reply is another member's report about the JGroups
+         * coordinator, this method sends this node's address to that coordinator. The coordinator receives this node's
+         * join request next, and could not reply without the address.
          */
         @Override
         protected void handleDiscoveryResponse(PingData data, Address sender) {
@@ -225,7 +229,7 @@ final class ChannelStack {
 
         @Override
         public boolean isDynamic() {
-            return true; // Otherwise the transport would reject port 0.
+            return true; // JGroups' transport accepts port 0 only if the discovery protocol is dynamic.
         }
     }
 }

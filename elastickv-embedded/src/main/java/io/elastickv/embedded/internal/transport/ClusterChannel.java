@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * messages while there is no fast connection.
  *
  * <p>JGroups provides the TCP transport and a view of the connected processes. The view does not define the cluster's
- * membership, which the catalog stores. Frames do not need a common view either: a peer is reachable as soon as its
- * process is.
+ * membership, which the catalog stores. Two nodes can also exchange messages without being in the same view, so a peer
+ * is reachable as soon as a connection to its process works.
  *
  * <p>Frames bypass JGroups' protocol stack. Raft tolerates lost messages, so it needs no second layer of sequence
  * numbers and retransmission. The small messages that are queued for a peer are sent together in one frame, whichever
@@ -182,7 +182,8 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Like {@link #sendGroup}, but queues the message behind the large items to that peer even if the message is small.
+     * Like {@link #sendGroup}, but puts even a small message into the peer's queue of large messages, so that it does
+     * not overtake them.
      *
      * @return false if the message was dropped
      */
@@ -224,8 +225,8 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Creates the object through which an event loop reads and writes its fast connections. The caller must call
-     * {@link WireLoop#runBy} once the loop exists.
+     * Creates the object through which an event loop reads and writes the connections for small messages. The caller
+     * must call {@link WireLoop#runBy} once the loop exists.
      */
     public WireLoop addLoop() {
         return new WireLoop(receiver, wires);
@@ -264,7 +265,10 @@ public final class ClusterChannel implements AutoCloseable {
         return link == null ? null : link.peerAddress;
     }
 
-    /** Returns the incarnation that a peer last reported, or {@link Long#MIN_VALUE} if it has reported none. */
+    /**
+     * Returns the incarnation that a peer last reported, or {@link Long#MIN_VALUE} if it has reported none. The
+     * incarnation is a number that increases with every start of the peer.
+     */
     public long incarnationOf(String peer) {
         Link link = links.named(peer);
         return link == null ? Long.MIN_VALUE : link.incarnation;
@@ -436,7 +440,10 @@ public final class ClusterChannel implements AutoCloseable {
         return ip == null ? null : links.to(ip);
     }
 
-    /** Wakes the sender of a link, or defers the wake-up to the next flush if this thread batches its sends. */
+    /**
+     * Triggers the sending of the messages that are queued for a peer. If this thread batches its sends, the sending is
+     * deferred to the thread's next flush.
+     */
     void send(Link link) {
         sends.send(link);
     }

@@ -20,9 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the discovery on a dedicated thread, and maintains links to the nodes that it returns. Each link uses the
- * address that the node announces in its handshake. The discovered address may be a second address of the node or
- * belong to a load balancer, and two connections between the same pair of nodes would keep replacing each other.
+ * Polls the configured node discovery on a dedicated thread, and maintains links to the discovered nodes.
+ *
+ * <p>Each link uses the address that the node announces in its handshake, and not the discovered address. The
+ * discovered address may be a second address of the node or belong to a load balancer. Using it could create a second
+ * connection between the same pair of nodes, and the two connections would keep replacing each other.
  */
 final class DiscoveredLinks {
     private static final Logger log = LoggerFactory.getLogger(DiscoveredLinks.class);
@@ -176,7 +178,8 @@ final class DiscoveredLinks {
                 try {
                     context.thread("probe", () -> probe(address)).start();
                 } catch (OutOfMemoryError e) {
-                    probing.remove(address); // No thread can be started at the moment.
+                    // No thread can be started at the moment, so let a later poll probe the address.
+                    probing.remove(address);
                 }
             }
         }
@@ -192,7 +195,8 @@ final class DiscoveredLinks {
     private void probe(IpAddress address) {
         try {
             Announcement peer = ask(address);
-            // If a load balancer routed the probe to this node, try again, because it may route to other nodes too.
+            // The address may belong to a load balancer that has routed the probe back to this node. Try again, because
+            // the next probe may reach another node.
             for (int i = 1; i < PROBES_OF_SELF && peer.node().equals(context.nodeName()); i++) {
                 peer = ask(address);
             }

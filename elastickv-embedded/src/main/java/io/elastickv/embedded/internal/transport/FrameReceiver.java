@@ -9,9 +9,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes received frames. Identifies the sender of each frame, checks that the frame is addressed to this
- * incarnation of this node, and dispatches the frame's items to their handlers. Runs on the reader threads of the bulk
- * connections and on the event loops. Exceptions from handlers do not propagate to those threads.
+ * Processes received frames, which are batches of messages (items). The receiver identifies the sender of each frame,
+ * checks that the frame is addressed to this process and not to an earlier run of this node, and dispatches the items
+ * to their handlers.
+ *
+ * <p>The methods run on the connections' reader threads and on the event loops. Exceptions from handlers do not
+ * propagate to those threads.
  */
 final class FrameReceiver implements NodeTcp.Listener {
     private static final Logger log = LoggerFactory.getLogger(FrameReceiver.class);
@@ -127,7 +130,7 @@ final class FrameReceiver implements NodeTcp.Listener {
         }
     }
 
-    /** Like {@link #frame}, for a frame that an event loop has read from a fast connection. */
+    /** Like {@link #frame}, for a frame that an event loop has read directly from its own connection to the peer. */
     void wireFrame(Link link, byte[] bytes, int length) {
         try {
             if (accepts(link.address)) {
@@ -212,7 +215,7 @@ final class FrameReceiver implements NodeTcp.Listener {
 
     private void warnOfDuplicateName(Link link) {
         String name = String.valueOf(link.name);
-        Link known = links.named(name); // Null if the duplicate name is this node's own name.
+        Link known = links.named(name); // The result is null if the other process uses this node's own name.
         log.warn(
                 "{}: the process at {} has the name {}, which belongs to the running node at {}. The process gets"
                         + " replies, but is not treated as that node. Give each node a name of its own",

@@ -6,7 +6,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The format of the frames that nodes exchange. All numbers are big-endian, and sizes are in bytes.
+ * The format of the frames that nodes exchange. A frame is a batch of messages, which are called items. All numbers are
+ * big-endian, and sizes are in bytes.
  *
  * <pre>
  * frame   = magic(2) version(1) flags(1) clusterId(16) destination(8) nameLength(1) name incarnation(8) item*
@@ -18,12 +19,16 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The magic number distinguishes a frame from a JGroups message on the same connection. JGroups messages start with
- * the JGroups version: 5.5.7 is 0x2947, and 0xE1A5 would be major version 28. A response carries the caller's
+ * the JGroups version, such as 0x2947 for 5.5.7. The magic number 0xE1A5 would stand for major version 28, so the two
+ * cannot be confused.
+ *
+ * <p>The incarnation is a number that increases with every start of a node. A response carries the caller's
  * incarnation, so a response to a request from before a restart never completes a current request.
  *
- * <p>The destination is the {@link #token} of the node that the sender expects at the other end, or 0 if the sender
- * does not know that node. A different process may answer at a host and port after a restart, when another node takes
- * the port, or behind a load balancer. The receiver drops frames that are addressed to a different process.
+ * <p>The destination field holds the {@link #token}, a hash that identifies one run of a node. It names the node that
+ * the sender expects at the other end, or is 0 if the sender does not know that node. A different process may answer at
+ * a host and port after a restart, when another node takes the port, or behind a load balancer. The receiver drops
+ * frames that are addressed to a different process.
  */
 final class Frames {
     static final short MAGIC = (short) 0xE1A5;
@@ -81,8 +86,8 @@ final class Frames {
     static final int DESTINATION_OFFSET = 2 + 1 + 1 + CLUSTER_ID_BYTES;
 
     /**
-     * Returns the token that identifies one incarnation of a node: the FNV-1a hash of the name followed by the
-     * incarnation. The token is never 0.
+     * Returns the token that identifies one run of a node. The token is the FNV-1a hash of the node's name followed by
+     * its incarnation, a number that increases with every start. The token is never 0.
      */
     static long token(byte[] name, long incarnation) {
         long hash = 0xcbf29ce484222325L;

@@ -10,15 +10,16 @@ import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.MERGE3;
 
 /**
- * A MERGE3 that searches for other views mainly when there is evidence that one exists. In each search, every node
- * sends all that it knows to every other node. With one search per second, that would be most of the work of an idle
- * node in a large cluster.
+ * A variant of JGroups' MERGE3 protocol, which reunites the separate membership views that exist after a network
+ * partition. This variant searches for other views mainly when there is evidence that one exists. In each search, every
+ * node sends all that it knows to every other node. With one search per second, that would be most of the work of an
+ * idle node in a large cluster.
  */
 final class LazyMerge extends MERGE3 {
 
     /**
-     * The number of searches after each sign of another view. Several are needed because the merge leader must have
-     * heard from all views within the same interval.
+     * The number of searches after each sign that another JGroups view exists. Several searches are needed, because the
+     * node that coordinates the merge must receive reports from all views within the same interval.
      */
     private static final int SEARCHES = 3;
 

@@ -22,13 +22,15 @@ import org.slf4j.LoggerFactory;
  * The state of the communication with one peer: its outbox, its sender thread, the RPCs that await its replies, and its
  * identity.
  *
- * <p>If there is a fast connection ({@link Wire}), the event loop that owns it sends the frames of small items. The
- * sender thread sends everything else over the bulk connection, and also sends the small items while there is no fast
- * connection. Only the sender thread writes to the bulk connection, so no other thread can block on the peer. The
- * sender thread sleeps while there is nothing to send, and {@link #signal} wakes it at most once per sleep.
+ * <p>There are up to two connections to the peer. The event loop that owns the fast connection ({@link Wire}) sends the
+ * frames of small messages (items) over it. The sender thread sends everything else over the bulk connection, which
+ * belongs to JGroups. While there is no fast connection, the sender thread sends the small items too. Only the sender
+ * thread writes to the bulk connection, so no other thread can block on the peer. The sender thread sleeps while there
+ * is nothing to send, and {@link #signal} wakes it at most once per sleep.
  *
- * <p>Only one party at a time sends the frames of small items, because only the sender knows which frames were not
- * sent. The sender thread passes this role to a fast connection between two frames, and takes the role back when that
+ * <p>At any time, either the sender thread or an event loop sends the frames of small messages, but never both. The
+ * reason is that only the thread that sends the frames can know, after a failure, which of them were not sent. The
+ * sender thread passes this role to the event loop's connection between two frames, and takes the role back when that
  * connection closes.
  */
 final class Link {
@@ -54,8 +56,8 @@ final class Link {
     private static final long ERROR_PAUSE_NANOS = 100_000_000L;
 
     /**
-     * The interval at which the sender thread checks whether the fast connection has closed. The event loop closes it
-     * within one iteration.
+     * The interval at which the sender thread checks whether the event loop has closed its connection to the peer. The
+     * interval is short because the event loop does so within one iteration.
      */
     private static final long CLOSING_NANOS = 100_000L;
 
@@ -91,7 +93,10 @@ final class Link {
     /** The fast connection that sends the frames of small items, or null while the sender thread sends them. */
     private final AtomicReference<@Nullable Wire> wire = new AtomicReference<>();
 
-    /** A new fast connection to which the sender thread has not yet passed the sending of frames. */
+    /**
+     * A newly opened fast connection ({@link Wire}) that is waiting to take over the sending of small messages from the
+     * sender thread.
+     */
     private final AtomicReference<@Nullable Wire> offered = new AtomicReference<>();
 
     /** The state with which {@link Wires} decides when to try opening a fast connection. */
@@ -108,17 +113,20 @@ final class Link {
 
     /**
      * Whether another live process already has this peer's name. The peer's requests are answered, so that it can be
-     * informed of the conflict. However, its messages are not attributed to the name, and messages for the name are not
-     * sent to it.
+     * informed of the conflict. However, the peer is not treated as the node with that name, and messages for that node
+     * are not sent to it.
      */
     volatile boolean duplicateName;
 
-    /** The destination token for outgoing frames, or 0 until a frame has arrived from the peer. */
+    /**
+     * The hash that identifies the peer's current process and is written into outgoing frames as their destination, or
+     * 0 until a frame has arrived from the peer.
+     */
     volatile long token;
 
     /**
-     * The {@link #token} of the incarnation that sent GOODBYE. Later frames from that incarnation do not make the peer
-     * reachable.
+     * The {@link #token} of the peer process that has announced its shutdown with a GOODBYE message. Later frames from
+     * that process do not make the peer reachable again.
      */
     volatile long leftToken;
 
@@ -205,8 +213,8 @@ final class Link {
     }
 
     /**
-     * Returns whether the peer has identified itself and has not sent GOODBYE. Until the peer has identified itself, a
-     * different node may be at its address.
+     * Returns whether the peer has identified itself and has not announced its shutdown. Until the peer has identified
+     * itself, a different node may be at its address.
      */
     boolean isIdentified() {
         return self || (token != 0 && token != leftToken);
@@ -243,7 +251,10 @@ final class Link {
         return wire.get() != null || offered.get() != null;
     }
 
-    /** Offers a new fast connection, to which the sender thread then passes the sending of frames. */
+    /**
+     * Registers a newly opened fast connection. The sender thread later lets that connection take over the sending of
+     * small messages.
+     */
     void offer(Wire opened) {
         Wire before = offered.getAndSet(opened);
         if (before != null) {
@@ -287,7 +298,7 @@ final class Link {
         }
     }
 
-    /** Passes the sending of frames to a newly offered fast connection, if there is one. */
+    /** Lets a newly opened fast connection, if there is one, take over the sending of small messages. */
     private void takeOffer() {
         Wire next = offered.getAndSet(null);
         if (next == null) {
@@ -306,8 +317,9 @@ final class Link {
     }
 
     /**
-     * Closes the fast connection, if there is one, and waits until its event loop has stopped sending. Only then does
-     * the sender thread know which frames were not sent. Returns false if the wait timed out.
+     * Makes the sender thread responsible for sending small messages again. Closes the event loop's connection to the
+     * peer, if there is one, and waits until the event loop has stopped sending. Only then does the sender thread know
+     * which frames were not sent. Returns false if the wait timed out.
      */
     private boolean takeFramesBack(long timeoutNanos) {
         Wire current = wire.get();
@@ -344,7 +356,7 @@ final class Link {
                 }
                 parked = false;
             } catch (RuntimeException | Error e) {
-                // For example, the process has temporarily run out of memory or threads.
+                // The error may be temporary, for example a lack of memory or threads, so reset the link and continue.
                 resetAfterError(e);
                 LockSupport.parkNanos(this, ERROR_PAUSE_NANOS);
             }
@@ -360,7 +372,7 @@ final class Link {
 
     private void resetAfterError(Throwable cause) {
         try {
-            connection = null; // A partly written message must not be continued.
+            connection = null; // Abandon the connection, because a message may have been written only partly.
             takeFramesBack(Long.MAX_VALUE);
             context.tcp().dropConnection(address);
             failSent();
@@ -377,7 +389,8 @@ final class Link {
     }
 
     /**
-     * Sends the queued JGroups messages, at most one frame and at most one chunk. Returns whether anything was queued.
+     * Sends the queued JGroups messages, at most one frame of small messages, and at most one chunk of a large message.
+     * Returns whether anything was queued.
      */
     private boolean sendSome() {
         byte[] jgroups = outbox.takeJGroups();
@@ -414,7 +427,9 @@ final class Link {
             if (current != connection) {
                 connection = current;
                 if (transfer != null) {
-                    transfer.offset = 0; // The earlier chunks may have been lost with the old connection.
+                    // Start the large message again, because its earlier chunks may have been lost with the old
+                    // connection.
+                    transfer.offset = 0;
                 }
             }
             closedUntilNanos = 0;

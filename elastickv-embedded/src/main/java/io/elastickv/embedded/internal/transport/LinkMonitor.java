@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A peer is reachable if a frame has arrived from it within the timeout. A peer is pinged only after its link has
  * been idle for one ping interval, so busy links need no extra traffic. A peer becomes unreachable immediately when its
- * machine refuses connections or when the peer sends GOODBYE. The JGroups view is not used for this decision, because
- * the two sides of a healed partition can communicate before their views merge.
+ * machine refuses connections or when the peer announces its shutdown with a GOODBYE message. The JGroups view is not
+ * used for this decision, because the two sides of a healed partition can communicate before their views merge.
  */
 final class LinkMonitor {
     private static final Logger log = LoggerFactory.getLogger(LinkMonitor.class);
@@ -185,7 +185,8 @@ final class LinkMonitor {
         for (Link link : links.all()) {
             long heard = link.heardNanos;
             if (late > 0 && heard > 0) {
-                // This process was paused. The pause must not count as silence of the peers.
+                // This process was paused, for example by garbage collection. Move the time of the peer's last frame
+                // forward by the length of the pause, so that the pause does not count as silence of the peer.
                 link.heardNanos = heard + late;
             }
             link.expireCalls(now);
@@ -243,8 +244,9 @@ final class LinkMonitor {
                 if (!reachable) {
                     link.abandonPending();
                     if (link.isSending()) {
-                        // The sender is blocked in a write. JGroups' acceptor would wait for that write when the peer
-                        // reconnects.
+                        // The sender thread is blocked in a write to the silent peer. Close the connection to end the
+                        // write. Otherwise, JGroups would wait for that write before it accepts a new connection from
+                        // the peer.
                         link.disconnect();
                     }
                 }

@@ -9,11 +9,12 @@ import org.jgroups.stack.IpAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The links of a node, indexed by address and by node name.
+ * The links of a node, indexed by address and by node name. A {@link Link} holds the state of the communication with
+ * one peer.
  *
- * <p>A link is created for an address, such as that of a seed or of the sender of a frame. A name is then assigned to
- * the link over which the newest incarnation of that node was heard. Lookups are lock-free, and changes synchronize on
- * this object.
+ * <p>A link is created for an address, such as that of a seed or of the sender of a frame. A node's name is then
+ * assigned to the link that has received frames from the most recently started process of that node. Lookups are
+ * lock-free, and changes synchronize on this object.
  */
 final class LinkTable {
     private final ConcurrentHashMap<IpAddress, Link> byAddress = new ConcurrentHashMap<>();
@@ -71,8 +72,8 @@ final class LinkTable {
     }
 
     /**
-     * Suggests a link for a name, based on the JGroups view or the catalog. An identity learned from a frame takes
-     * precedence.
+     * Assigns a node name to a link provisionally, based on the JGroups view or the catalog. An identity learned from a
+     * received frame takes precedence, so a name that belongs to a reachable link is not reassigned.
      */
     synchronized void suggest(String name, Link link) {
         Link known = byName.get(name);
@@ -115,11 +116,11 @@ final class LinkTable {
 
     /** The result of {@link #identify}. */
     enum Sender {
-        /** The sender's identity has not changed, or the link had no earlier incarnation. */
+        /** The sender is the same process as before, or is the first process that has sent a frame over this link. */
         KNOWN,
-        /** The sender is a new incarnation, so RPCs to the previous incarnation will get no reply. */
+        /** The peer has restarted, so RPCs to its previous process will get no reply. */
         NEW,
-        /** The sender is an earlier incarnation of a node, and its frames must be ignored. */
+        /** The sender is an earlier process of a node that has since restarted, and its frames must be ignored. */
         STALE
     }
 
@@ -139,8 +140,9 @@ final class LinkTable {
         Link known = byName.get(name);
         Link alive = known != null && known != link && known.reachable ? known : null;
         if (known == link && link.reachable && header.incarnation() < link.incarnation) {
-            // A lower incarnation is stale only while the peer is reachable. After a silence, it is a restart with a
-            // clock that was set back.
+            // The frame has a lower incarnation (start number) than the known peer. While that peer is reachable, the
+            // frame must come from an earlier process. If the peer has been silent, a lower number instead means that
+            // the peer has restarted with a clock that was set back.
             return Sender.STALE;
         }
         boolean sameProcess = alive != null && header.incarnation() == alive.incarnation;
@@ -149,7 +151,8 @@ final class LinkTable {
         boolean firstTime = link.incarnation == Long.MIN_VALUE;
         setIdentity(link, header, name, frame);
 
-        // A live node keeps its name. A second process with that name may be misconfigured and about to be refused.
+        // If a reachable node already has this name, that node keeps the name. The second process may be misconfigured
+        // and about to be refused, so it must not displace the running node.
         link.duplicateName = !sameProcess && (alive != null || (!link.self && name.equals(context.nodeName())));
         if (link.duplicateName || sameProcess) {
             return sameIncarnation || firstTime ? Sender.KNOWN : Sender.NEW;

@@ -100,7 +100,9 @@ public final class NodeRpc {
         channel.monitor().watch(deadline);
         channel.send(link);
         if (channel.isClosed()) {
-            link.failAll(); // The channel may have failed its pending RPCs before this one was added.
+            // The channel may have been closed just before this RPC was added, in which case nothing else would fail
+            // the RPC.
+            link.failAll();
         }
     }
 

@@ -24,12 +24,14 @@ import org.jgroups.util.Util;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' TCP transport, which provides the bulk connections, with five changes (docs/adr/0010):
+ * JGroups' TCP transport, which provides the bulk connections that carry large messages. It differs from the standard
+ * transport in five ways (docs/adr/0010):
  *
  * <ul>
  *   <li>Each connection starts with Elastickv's own handshake; see {@link Handshakes}.
  *   <li>A client that connects but does not identify itself does not block other connections; see {@link Acceptor}.
- *   <li>A peer can open a fast connection ({@link Wire}) on the same port.
+ *   <li>On the same port, a peer can open a second connection for small messages, which an event loop reads and writes
+ *       directly; see {@link Wire}.
  *   <li>A received message that starts with {@link Frames#MAGIC} is a frame. The connection's reader thread passes it
  *       directly to the listener, bypassing JGroups' protocol stack.
  *   <li>No JGroups thread writes to a socket. JGroups' messages go through the peer's outbox like frames, so a peer
@@ -70,7 +72,10 @@ final class NodeTcp extends TCP {
 
         void connectionClosed(IpAddress peer, Connection connection);
 
-        /** Takes over a socket whose peer has requested a fast connection. The greeting has already been read. */
+        /**
+         * Takes over a socket on which the peer has requested a connection for small messages (see {@link Wire}). The
+         * first bytes, which identify this kind of connection, have already been read.
+         */
         void greeted(PeerSocket socket) throws IOException;
     }
 
@@ -234,17 +239,18 @@ final class NodeTcp extends TCP {
     }
 
     /**
-     * Keeps all connections open. The standard method closes the connections to members outside the view, but frames do
-     * not depend on views. It also sends a final message on each connection, which blocks the thread that installs the
-     * view if the peer has stopped reading.
+     * Does nothing, so that all connections stay open when the JGroups view changes. The standard method closes the
+     * connections to nodes outside the view, but Elastickv also exchanges frames with such nodes. The standard method
+     * also sends a final message on each connection that it closes. If the peer has stopped reading, that write blocks
+     * the thread that installs the view.
      */
     @Override
     public void retainAll(Collection<Address> members) {}
 
     @Override
     protected void handleDisconnect() {
-        // The standard close sends a final message and would block on a peer that is not reading. The peers have
-        // already been sent GOODBYE.
+        // Close the connections abruptly, because JGroups' standard close sends a final message and would block on a
+        // peer that is not reading. The peers have already been notified of the shutdown.
         if (srv != null) {
             srv.forAllConnections((address, connection) -> closeAbruptly(connection));
         }
@@ -254,8 +260,8 @@ final class NodeTcp extends TCP {
     @Override
     public void start() throws Exception {
         super.start();
-        // This listener would send a final message on a connection that the peer has closed, and log the failure as an
-        // error.
+        // JGroups' server registers itself as a connection listener. Remove that listener, because it would send a
+        // final message on a connection that the peer has closed, and log the failure as an error.
         srv.removeConnectionListener(srv);
         srv.log(quiet(log));
     }

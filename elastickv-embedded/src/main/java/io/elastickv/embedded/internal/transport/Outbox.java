@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The send queue for one peer. Any thread may add items, and one thread at a time takes them. The lock is never held
- * for longer than it takes to copy bytes.
+ * The send queue for one peer. Any thread may add messages (items), and one thread at a time takes them. The lock is
+ * never held for longer than it takes to copy bytes.
  *
  * <p>A small item is written immediately into the current frame, so the items that several threads and groups add
  * between two sends travel in one frame. A large item is queued whole and sent in chunks. Chunks alternate with frames
@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
  * A single large item is always accepted, whatever its size. A large group message is encoded only when its turn comes,
  * so until then it needs no memory beyond the log entries that it refers to.
  *
- * <p>Frames are numbered in the order in which they are sent. {@link PendingCalls.Call#frame} refers to these numbers.
+ * <p>Frames are numbered in the order in which they are sent. Each pending RPC records the number of the frame that
+ * carries its request ({@link PendingCalls.Call#frame}), so that after a failure the link can tell whether the request
+ * may have been sent.
  */
 final class Outbox {
     private static final int FIRST_FRAME_BYTES = 4 << 10;
@@ -316,8 +318,9 @@ final class Outbox {
     }
 
     /**
-     * Drops all queued items. Any thread may call this method, but only the sending thread may conclude from the result
-     * that an item was not sent.
+     * Drops all queued items. Any thread may call this method. However, only the sending thread may conclude from the
+     * result that an item was not sent, because another thread cannot know what the sending thread is writing at the
+     * same moment.
      */
     synchronized Dropped dropAll() {
         List<Transfer> lost = new ArrayList<>(transfers);

@@ -12,12 +12,16 @@ import org.jgroups.blocks.cs.TcpServer;
 import org.jgroups.stack.IpAddress;
 import org.jspecify.annotations.Nullable;
 
-/** A bulk connection: a JGroups connection over a socket that has completed the handshake. */
+/**
+ * A JGroups connection over a socket that has completed Elastickv's handshake. This kind of connection is called the
+ * bulk connection, because it carries the large messages.
+ */
 final class PeerConnection extends TcpConnection {
     /**
-     * The JGroups version that is announced to peers, regardless of the bundled version. The peer's version is never
-     * checked. Standard JGroups closes a connection from another minor version. With this class, such a peer only stays
-     * out of the view, which frames do not need.
+     * The JGroups version that is announced to peers, regardless of the bundled version. Standard JGroups closes a
+     * connection from another minor version, but this class never checks the peer's version. A peer with an
+     * incompatible JGroups version therefore only stays out of the JGroups view, and can still exchange Elastickv's own
+     * messages with this node.
      */
     private static final short STATED_VERSION = Version.encode(5, 5, 7);
 

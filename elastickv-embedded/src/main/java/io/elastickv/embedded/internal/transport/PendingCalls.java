@@ -8,10 +8,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The RPCs to one peer that are waiting for a reply. Thread-safe.
  *
- * <p>Ids increase and are never reused. An id whose array slot is occupied is skipped, so a lookup takes one array
- * access. Deadlines are not sorted. Instead, {@link #earliestDeadlineNanos} is a lower bound, and the array is scanned
- * only when that bound is reached. If RPCs have similar timeouts, this costs one scan per timeout period and no timer
- * work per RPC.
+ * <p>The RPCs are stored in an array, at a position that is computed from their id. Ids increase and are never reused.
+ * An id whose position is occupied is skipped, so a lookup takes one array access.
+ *
+ * <p>The deadlines are not sorted. Instead, {@link #earliestDeadlineNanos} is a lower bound of all deadlines, and the
+ * array is scanned for expired RPCs only when that time is reached. If RPCs have similar timeouts, this costs one scan
+ * per timeout period and no timer work per RPC.
  */
 final class PendingCalls {
     private Call[] slots = new Call[64];
@@ -56,7 +58,8 @@ final class PendingCalls {
         slots = new Call[old.length * 2];
         for (Call call : old) {
             if (call != null) {
-                // Ids that have different slots in the smaller array also have different slots in the larger array.
+                // No collision is possible, because ids that have different positions in the smaller array also have
+                // different positions in the array of twice the size.
                 slots[(int) call.id & (slots.length - 1)] = call;
             }
         }

@@ -193,8 +193,8 @@ final class SeedLinks {
             IpAddress ip = ipOf(address);
             now = new Place(before.node, ip);
             if (ip != null && !ip.equals(before.ip) && places.replace(address, before, now)) {
-                // Log routine changes at DEBUG: a service name may resolve to a different node each time, and the first
-                // resolution of a newly learned node is expected.
+                // Log routine changes at DEBUG. A seed's host name may be a service name that resolves to a different
+                // node each time, and the first resolution of a newly added node's host name is expected.
                 log.atLevel((before.node == null) == (before.ip == null) ? Level.INFO : Level.DEBUG)
                         .log("{}: {} now resolves to {}", context.nodeName(), address, ip);
                 follow(before, ip);

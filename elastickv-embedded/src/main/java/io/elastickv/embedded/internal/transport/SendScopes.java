@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.transport;
 import java.util.Arrays;
 
 /**
- * Defers the wake-ups of senders, so that a batch of messages from one thread costs only one wake-up per peer. All
- * state is thread-local.
+ * Defers waking the threads that write to the network, so that a batch of messages from one thread costs only one
+ * wake-up per peer. All state is thread-local.
  */
 final class SendScopes {
     private final ThreadLocal<Scope> scopes = ThreadLocal.withInitial(Scope::new);

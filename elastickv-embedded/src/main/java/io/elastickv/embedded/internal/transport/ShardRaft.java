@@ -8,9 +8,9 @@ import org.jgroups.protocols.raft.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents a replica's status at one point in time as jgroups-raft's protocol class, whose attributes JGroups reads for
- * JMX and the probe tool. The object is not part of a protocol stack and is never started, so the base class takes no
- * part in consensus (ADR 0011).
+ * Adapts a replica's status at one point in time to the {@code RAFT} protocol class of the jgroups-raft library.
+ * JGroups reads the attributes of that class for JMX and for its probe tool. The object is not part of a protocol stack
+ * and is never started, so the base class takes no part in consensus (ADR 0011).
  */
 public final class ShardRaft extends RAFT {
 

@@ -71,8 +71,9 @@ final class ViewTracker implements Receiver {
         linkMembers(newView);
         for (String name : left) {
             Link link = links.named(name);
-            // If the name is still in the view, the link may belong to a restarted node or to another process with that
-            // name, whose RPCs must not fail.
+            // Fail the pending RPCs to the departed node, unless the new view contains its name again. In that case,
+            // the link may already belong to the restarted node or to another process with that name, whose RPCs must
+            // not fail.
             if (link != null && !link.self && !members.contains(name)) {
                 link.failAll();
             }

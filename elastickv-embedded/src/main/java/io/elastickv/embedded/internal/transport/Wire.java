@@ -57,7 +57,10 @@ final class Wire {
         this.context = context;
     }
 
-    /** Starts reading, and offers this connection to the link for sending. May be called on any thread. */
+    /**
+     * Starts reading from this connection, and lets the peer's {@link Link} use it for sending. May be called on any
+     * thread.
+     */
     void open() {
         try {
             loop.executor().execute(this::register);
@@ -134,7 +137,7 @@ final class Wire {
         }
         try {
             while (writeFrames()) {}
-            // After an OutOfMemoryError, half a frame may have been sent.
+            // Errors close the connection too, because half a frame may have been sent before an OutOfMemoryError.
         } catch (IOException | RuntimeException | Error e) {
             log.debug("{}: lost the connection to {}: {}", context.nodeName(), link, e.toString());
             // Close later, because closing invokes RPC callbacks and the caller may be in the middle of other work.

@@ -4,12 +4,15 @@ package io.elastickv.embedded.internal.transport;
 final class WireAttempts {
     private static final long NEVER = -1;
 
-    /** The delay after a failed attempt. It is long because the peer may run a release without fast connections. */
+    /**
+     * The delay after a failed attempt to open the connection. The delay is long because the peer may run an earlier
+     * release that does not support this kind of connection.
+     */
     private static final long RETRY_NANOS = 10_000_000_000L;
 
     /**
-     * How long this node waits for the peer to connect before connecting itself. A firewall may block the peer's
-     * direction.
+     * How long this node waits before it opens the connection itself, when the peer is the side that normally connects.
+     * The peer may never succeed, because a firewall may allow connections in only one direction.
      */
     private static final long PEERS_TURN_NANOS = 2_000_000_000L;
 

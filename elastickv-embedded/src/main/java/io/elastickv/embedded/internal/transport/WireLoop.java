@@ -25,8 +25,9 @@ public final class WireLoop implements AutoCloseable {
     private static final int OUT_BYTES = 128 << 10;
 
     /**
-     * The size of the buffer for TLS records. It holds {@link #OUT_BYTES} after encryption. After decryption, its
-     * contents fit into {@link #IN_BYTES} behind a partial frame.
+     * The size of the buffer for TLS records. The buffer is large enough for a full write buffer ({@link #OUT_BYTES})
+     * in encrypted form. It is also small enough that its decrypted contents fit into the read buffer
+     * ({@link #IN_BYTES}) together with a partly received frame.
      */
     private static final int RECORD_BYTES = OUT_BYTES + 2 * TlsSession.MAX_RECORD_BYTES;
 
@@ -80,7 +81,8 @@ public final class WireLoop implements AutoCloseable {
             throw new UncheckedIOException(e);
         }
         if (Thread.interrupted()) {
-            // An event loop must not be interrupted. The flag is cleared because the selector would never wait again.
+            // An event loop is not supposed to be interrupted. Clear the interrupt flag, because the selector would
+            // otherwise return immediately from every later wait.
             selected = false;
         }
     }
@@ -110,7 +112,10 @@ public final class WireLoop implements AutoCloseable {
         selector.wakeup();
     }
 
-    /** Closes the loop's fast connections when the loop stops. The links then use their bulk connections again. */
+    /**
+     * Closes the connections that this event loop reads and writes, when the loop stops. Small messages to those peers
+     * then travel over the JGroups connections again.
+     */
     @Override
     public void close() {
         for (SelectionKey key : List.copyOf(selector.keys())) {

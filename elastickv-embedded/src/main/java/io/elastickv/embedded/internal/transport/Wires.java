@@ -14,13 +14,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the fast connections ({@link Wire}) of a node: one to each reachable peer, on the same port as the bulk
- * connection.
+ * Opens a node's fast connections ({@link Wire}), which carry small messages and are read and written by the event
+ * loops. There is one to each reachable peer, on the same port as the bulk connection that JGroups uses.
  *
- * <p>Of two nodes, the node with the lower address connects. After the handshake, it sends {@code greeting(4)
- * version(1) address}, with its own address. The other node replies with the version, and frames can then be sent. A
- * peer that does not support fast connections does not recognize the greeting and closes the socket. In that case, the
- * bulk connection continues to carry all traffic.
+ * <p>Of two nodes, the node with the lower address connects. After the handshake, that node sends a four-byte greeting,
+ * a version byte and its own address. The other node replies with the version, and frames can then be sent. A peer that
+ * does not support fast connections does not recognize the greeting and closes the socket. In that case, the bulk
+ * connection continues to carry all traffic.
  */
 final class Wires {
     private static final Logger log = LoggerFactory.getLogger(Wires.class);
@@ -66,7 +66,7 @@ final class Wires {
             try {
                 context.thread("connect", () -> connect(link)).start();
             } catch (OutOfMemoryError e) {
-                attempts.failed(now); // No thread can be started at the moment.
+                attempts.failed(now); // No thread can be started at the moment, so try again later.
             }
         }
     }

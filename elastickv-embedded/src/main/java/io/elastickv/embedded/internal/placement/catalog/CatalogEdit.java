@@ -70,8 +70,9 @@ public final class CatalogEdit {
 
     public CatalogEdit end(PastOperation past) {
         running.put(past.id(), null);
-        // The history discards the operations with the earliest end times first. End times must therefore never
-        // decrease, even if the clock goes backwards.
+        // The history of finished operations is bounded, and discards the operations with the earliest end times first.
+        // To keep a new record from being discarded early, its end time is never lower than earlier end times, even if
+        // the clock goes backwards.
         long least = ended.isEmpty()
                 ? from.lastEndMillis()
                 : ended.get(ended.size() - 1).endedMillis();

@@ -29,7 +29,10 @@ public final class CatalogKeys {
     static final String SHARD = PREFIX + "shard/";
     static final String OPERATION = PREFIX + "op/";
     static final String PAST = PREFIX + "past/";
-    /** The key prefix of tombstones. The word "grave" is part of the released format and must not change. */
+    /**
+     * The key prefix of the records that mark shards that were merged away (see {@link Tombstone}). The word "grave" is
+     * part of the released format and must not change.
+     */
     static final String TOMBSTONE = PREFIX + "grave/";
 
     private CatalogKeys() {}

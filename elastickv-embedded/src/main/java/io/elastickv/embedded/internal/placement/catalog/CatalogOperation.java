@@ -34,9 +34,10 @@ public record CatalogOperation(long id, Operation operation, String reason, Stri
      * @param note an explanation of why the operation reached this step, such as the reason for a rollback; may be
      *     empty
      * @param child the id of the shard that is being created, or {@link #NO_SHARD}
-     * @param epoch the epoch that results from the step, or 0 if the step changes no epoch
-     * @param piece the slots that the new shard receives in a split, the current chunk of a merge, or null in other
-     *     steps
+     * @param epoch the epoch (the version of a shard's slot ownership) that results from the step, or 0 if the step
+     *     changes no epoch
+     * @param piece in a split, the slots that the new shard receives; in a merge, the slots that are currently being
+     *     moved; null in other steps
      */
     public record At(
             Phase phase,

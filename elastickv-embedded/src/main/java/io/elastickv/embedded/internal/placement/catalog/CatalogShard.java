@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param slots the slots that the shard owns
  * @param preferredLeader the node that should lead the shard, or null if there is no preference
  * @param stamps the times of the most recent operations on the shard
- * @param relieved the shard's keys that are under hot-key relief
+ * @param relieved the shard's keys that are under hot-key relief, which spreads their reads over the replicas and
+ *     limits their writes
  */
 public record CatalogShard(
         int id,
@@ -31,7 +32,10 @@ public record CatalogShard(
         relieved = List.copyOf(relieved);
     }
 
-    /** Returns a copy with the given slots and epoch. The copy omits relieved keys that lie outside the given slots. */
+    /**
+     * Returns a copy with the given slots and epoch (ownership version). Hot keys that lie outside the given slots are
+     * removed from {@link #relieved}.
+     */
     public CatalogShard owning(SlotRange other, long otherEpoch) {
         List<RelievedKey> kept = new ArrayList<>(relieved);
         kept.removeIf(key -> !other.contains(key.slot()));

@@ -178,8 +178,8 @@ public final class CatalogState {
     }
 
     /**
-     * Returns whether the history of finished operations shows that {@code node} was released after a drain. The
-     * history is bounded, so an old release may be missing.
+     * Returns whether the history of finished operations shows that {@code node} was released, that is, removed from
+     * the cluster after its replicas had moved away. The history is bounded, so an old release may be missing.
      *
      * @param sinceMillis the time at which the node joined; earlier releases belong to an earlier membership and are
      *     ignored
@@ -329,7 +329,10 @@ public final class CatalogState {
         return past;
     }
 
-    /** Returns the tombstones of merged shards that may still have replicas, by shard id. */
+    /**
+     * Returns, by shard id, the records of the shards that were merged into other shards but may still have replicas to
+     * delete.
+     */
     public SortedMap<Integer, Tombstone> tombstones() {
         return tombstones;
     }
@@ -353,9 +356,12 @@ public final class CatalogState {
     }
 
     /**
-     * Returns the orphans among the given groups. An orphan is a group that is not a shard in this revision and that no
-     * running operation is creating or deleting. Orphans are left over from merges, or were created by a split that was
-     * recorded as undone. A group whose id was allocated after this revision is not an orphan.
+     * Returns the orphans among the given Raft groups. An orphan is a group that is not a shard in this revision and
+     * that no running operation is creating or deleting. Orphans are left over from merges, or were created by a split
+     * that the catalog recorded as rolled back.
+     *
+     * <p>A group whose id was allocated after this revision is not an orphan, because this revision is too old to know
+     * the group.
      */
     public Set<Integer> orphans(Set<Integer> groups) {
         Set<Integer> orphans = new TreeSet<>(groups);
@@ -373,8 +379,8 @@ public final class CatalogState {
             busy.addAll(operation.operation().groups());
             if (operation.operation() instanceof Operation.SplitShard split) {
                 busy.add(operation.at().child());
-                // After the split itself, the operation still has to transfer the leadership of the shard that owns the
-                // requested slots.
+                // The shard that owns the split's requested slots is busy too, because the last step of the split
+                // transfers that shard's leadership.
                 for (CatalogShard shard : shards.values()) {
                     if (split.childSlots().contains(shard.slots())) {
                         busy.add(shard.id());

@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
  * and leave later. The catalog decides those changes, and the {@link Roster} lists the members as of one catalog
  * revision.
  *
- * <p>If a member loses its data directory, the layout keeps the member's original directory and adds a
- * {@link DirectoryReplacement} for each replacement. Replacements are never removed, and two layouts of the same
- * cluster are merged by taking the union of their replacements. Replacements therefore need no consensus. This is safe
- * because the configurations of the Raft groups, and not the layout, decide what a directory may do.
+ * <p>If a member loses its data directory and restarts with a new one, the layout keeps the original directory and adds
+ * a {@link DirectoryReplacement}. Replacements are never removed, so two layouts of the same cluster can be merged by
+ * taking the union of their replacements, without consensus. This is safe because a replacement grants no rights. Only
+ * the configuration of a Raft group decides whether a replica in the new directory is a member of that group.
  *
  * <p>Files and messages contain the layout as text in one of three formats:
  *
@@ -37,10 +37,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>Format 1 starts with the line {@code elastickv-layout 1}. The lines {@code shards=}, {@code replication=} and
  *       {@code member=name host port nodeId} follow. The last line is {@code crc32c=} with the checksum of all
  *       preceding text as eight hexadecimal digits.
- *   <li>Format 2 is used when there are directory replacements. The first line is {@code elastickv-layout 2}, and lines
- *       of the form {@code successor=name since nodeId} follow the members.
- *   <li>Format 3 is used when there is a roster. The first line is {@code elastickv-layout 3}. A line
- *       {@code roster=revision} and lines of the form {@code node=name host port nodeId since} precede the successors.
+ *   <li>Format 2 is used when a member's lost data directory has been replaced. The first line is
+ *       {@code elastickv-layout 2}, and lines of the form {@code successor=name since nodeId} follow the members.
+ *   <li>Format 3 is used when there is a roster, that is, once a node has joined or left the cluster. The first line is
+ *       {@code elastickv-layout 3}. A line {@code roster=revision} and lines of the form {@code node=name host port
+ *       nodeId since} precede the {@code successor=} lines.
  * </ul>
  */
 public final class ClusterLayout {
@@ -141,7 +142,7 @@ public final class ClusterLayout {
                 .orElse(null);
     }
 
-    /** Returns the latest known roster, or null if no node has joined or left since the cluster was formed. */
+    /** Returns the latest known list of members, or null if no node has joined or left since the cluster was formed. */
     public @Nullable Roster roster() {
         return roster;
     }
@@ -152,8 +153,8 @@ public final class ClusterLayout {
     }
 
     /**
-     * Returns a layout with the given roster. Returns this layout if the given roster is null, is not newer than the
-     * current roster, or lists the same members.
+     * Returns a layout with the given list of members. Returns this layout if the given list is null, is not newer than
+     * the current list, or has the same members.
      */
     public ClusterLayout with(@Nullable Roster other) {
         if (other == null || (roster != null && other.revision <= roster.revision) || other.members.equals(members())) {
@@ -162,12 +163,17 @@ public final class ClusterLayout {
         return new ClusterLayout(members, shards, replicationFactor, other, replacements);
     }
 
-    /** Returns whether the other layout has a newer roster than this layout. */
+    /**
+     * Returns whether the other layout's list of members comes from a later catalog revision than this layout's list.
+     */
     public boolean isOlderThan(ClusterLayout other) {
         return other.roster != null && (roster == null || roster.revision < other.roster.revision);
     }
 
-    /** Returns the directory replacements, ordered by node and then from oldest to newest. */
+    /**
+     * Returns the records of new data directories that have replaced lost ones, ordered by node and then from oldest to
+     * newest.
+     */
     public List<DirectoryReplacement> replacements() {
         return replacements;
     }
@@ -230,8 +236,8 @@ public final class ClusterLayout {
     }
 
     /**
-     * Returns a layout with the {@link #replacements} of both layouts and the newer of the two rosters. Returns this
-     * layout if the other layout adds nothing.
+     * Returns a layout with the data directory {@link #replacements} of both layouts and the newer of their two member
+     * lists. Returns this layout if the other layout adds nothing.
      *
      * @throws IllegalArgumentException if the other layout belongs to a different cluster
      */
@@ -344,8 +350,9 @@ public final class ClusterLayout {
     }
 
     /**
-     * Returns the text from which the cluster's identity is computed. This text is also the body of the layout's text
-     * form until a node joins, leaves or loses its directory.
+     * Returns the text that describes how the cluster was formed. The cluster's identity is computed from this text. As
+     * long as no node has joined, left or lost its data directory, {@link #toText()} returns this text followed by a
+     * checksum.
      */
     private String formation() {
         StringBuilder text = new StringBuilder(HEADER).append('\n');

@@ -13,20 +13,32 @@ public enum Phase {
     TAKE_BACK(3),
     /** Transfers the leadership. */
     TRANSFER(4),
-    /** Splits the shard, using the epoch and the child id that are recorded in the step. */
+    /**
+     * Splits the shard. The step records the id of the new shard and the resulting epoch (the version of the slot
+     * ownership).
+     */
     SPLIT(5),
     /**
-     * After a split, transfers the leadership of the shard that owns the requested slots to the intended leader. That
-     * shard can be the child or the parent.
+     * After a split, transfers the leadership of the shard that owns the slots to be split off to the intended leader.
+     * That shard can be the new shard or the original shard.
      */
     HAND_OVER(6),
-    /** Determines which slots of the right shard form the next merge chunk. */
+    /**
+     * In a merge, determines the next chunk, which is the range of slots that moves next from the right shard (with the
+     * higher slots) to the left shard.
+     */
     MEASURE(7),
-    /** Makes the right shard release the recorded merge chunk. From this step on, the merge cannot be rolled back. */
+    /**
+     * In a merge, makes the right shard stop serving the chunk of slots that is recorded in the step. Once this step
+     * has taken effect, the move of the chunk cannot be rolled back.
+     */
     GIVE(8),
-    /** Makes the left shard absorb the merge chunk. */
+    /**
+     * In a merge, makes the left shard take over the chunk of slots that the right shard has stopped serving, together
+     * with its data.
+     */
     ABSORB(9),
-    /** Makes the right shard delete its copy of the merge chunk. */
+    /** In a merge, makes the right shard delete its copy of the data that has moved to the left shard. */
     DROP(10),
     /** Deletes the replicas of a shard that has no slots left. */
     DELETE(11),

@@ -8,9 +8,10 @@ import java.util.regex.Pattern;
  * replica that was created when the cluster was formed, and {@code directory.version} for a replica that was added
  * later.
  *
- * <p>A leader adds a member only to a configuration whose version is lower than the version in the member's key. Once a
- * configuration with the key's version or a higher version is committed, the member can therefore never be added. If
- * such a configuration does not contain the member, the member is permanently removed.
+ * <p>The version in the key makes it possible to tell that a replica will never be a member again. Each Raft
+ * configuration has a version, and a leader adds a replica only while the current configuration's version is lower than
+ * the version in the replica's key. Suppose that a committed configuration has reached or passed the key's version and
+ * does not contain the replica. No leader can add the replica after that, so the replica is permanently removed.
  *
  * @param directory the first eight digits of the identity of the data directory that holds the replica
  * @param version the version of the configuration for which the replica was created, or 0 for an initial replica
@@ -37,7 +38,10 @@ public record ReplicaKey(String directory, long version) {
         return new ReplicaKey(directoryOf(nodeId), version);
     }
 
-    /** Returns the abbreviation of the directory identity {@code nodeId} that keys contain. */
+    /**
+     * Returns the first eight digits of the data directory identity {@code nodeId}, which is the form that keys
+     * contain.
+     */
     public static String directoryOf(String nodeId) {
         return nodeId.length() <= DIGITS ? nodeId : nodeId.substring(0, DIGITS);
     }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * result.
  *
  * <p>An unanswered request may take effect at any later time, because a broken connection or the shard's log can delay
- * the request for minutes. The driver must {@link #fence} a request that is no longer allowed to take effect.
+ * the request for minutes. Before the driver aborts a split or a merge, it must therefore call {@link #fence}, which
+ * makes the shard ignore a delayed request.
  */
 public interface Actions {
 
@@ -33,7 +34,8 @@ public interface Actions {
      * Splits a shard by appending an entry to its log. The slots from {@code firstSlot} onwards move to a new shard on
      * the same nodes.
      *
-     * @param expectedEpoch the epoch that the parent must have; the entry has no effect in any other epoch
+     * @param expectedEpoch the epoch (the version of the slot ownership) that the parent must have; the entry has no
+     *     effect in any other epoch
      * @param epoch the parent's epoch after the split
      */
     Answer split(int parent, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch);
@@ -46,8 +48,8 @@ public interface Actions {
     Ownership ownership(int shard);
 
     /**
-     * Determines the next merge chunk, which is the range of slots from {@code first} onwards that the shard can
-     * release in one step.
+     * Determines the next chunk of a merge. The chunk is the range of slots from {@code first} onwards that the shard
+     * can hand over to its neighbor in one step.
      */
     Measure measure(int shard, int first);
 
@@ -60,27 +62,35 @@ public interface Actions {
     record Measure(Answer answer, int last) {}
 
     /**
-     * Makes a shard release a merge chunk to the shard {@code to}. The releasing shard stops serving the chunk's slots
-     * but keeps their data.
+     * Makes a shard release a chunk of its slots, so that the shard {@code to} can take them over in a merge. The
+     * releasing shard stops serving these slots but keeps their data.
      *
-     * @param expectedEpoch the epoch that the shard must have; the request has no effect in any other epoch
+     * @param expectedEpoch the epoch (the version of the slot ownership) that the shard must have; the request has no
+     *     effect in any other epoch
      * @param epoch the shard's epoch after the release
      */
     Answer give(int shard, long expectedEpoch, long epoch, SlotRange piece, int to);
 
     /**
-     * Makes {@code shard} absorb the merge chunk that the shard {@code from} released in {@code epoch}. Afterwards,
+     * Makes {@code shard} take over the slots, and their data, that the shard {@code from} has released in a merge. The
+     * argument {@code epoch} is the version of the slot ownership that resulted from that release. Afterwards,
      * {@code shard} has that epoch too.
      */
     Answer absorb(int shard, int from, long epoch, SlotRange piece);
 
-    /** Deletes the data of the merge chunk that the shard released in {@code epoch}. */
+    /**
+     * Deletes the shard's copy of the slots that it has released in a merge. The release is identified by
+     * {@code epoch}, the version of the slot ownership that resulted from it.
+     */
     Answer drop(int shard, long epoch);
 
     /**
-     * Prevents every pending {@link #split} or {@link #give} that expects {@code expectedEpoch} from taking effect on
-     * the shard. The answer is "done" when the shard has a different epoch, which is also the case if the split or the
-     * release has already taken effect.
+     * Prevents a delayed {@link #split} or {@link #give} request from taking effect on the shard. Those requests apply
+     * only while the shard's epoch (the version of its slot ownership) is {@code expectedEpoch}, so this method changes
+     * the epoch.
+     *
+     * <p>The answer is "done" when the shard has a different epoch. The answer is therefore also "done" if the delayed
+     * request has already taken effect.
      *
      * @param epoch the shard's new epoch if no such request has taken effect; the shard's slots stay the same
      */

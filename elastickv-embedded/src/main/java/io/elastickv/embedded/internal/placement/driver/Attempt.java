@@ -46,7 +46,8 @@ final class Attempt {
         if (answer.state() == Answer.State.NO_LEADER) {
             unansweredMillis = now;
         } else if (texts.size() < MAX_TEXTS && texts.add(answer.text())) {
-            // Only a text that has not been seen before counts as progress, so that two alternating obstacles do not.
+            // An answer counts as progress only if its text has not been seen before. Otherwise, a step that alternates
+            // between two failure messages would never appear to be stalled.
             progressMillis = now;
         }
         if (!answer.text().isEmpty()) {

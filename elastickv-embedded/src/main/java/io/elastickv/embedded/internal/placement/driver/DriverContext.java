@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * The context in which the driver executes steps. The context combines one revision of the catalog, the cluster's
  * observed state at one instant, and the available actions.
  *
- * @param period the period for which this driver has been in charge; a node that was never reachable counts as down
- *     since the start of this period
+ * @param period the time span in which this driver has been the only writer of the catalog; a node that was never
+ *     reachable counts as down since the start of this span
  * @param now the current time, in milliseconds since 1970
  */
 record DriverContext(

@@ -14,9 +14,9 @@ import java.util.stream.Collectors;
  * earlier drivers left in the catalog to the current driver's clock. Instances are immutable.
  *
  * <p>The clocks of earlier drivers may be wrong by hours, so their timestamps are never compared directly with the
- * current driver's clock. Instead, the time of the last revision that the driver found is equated with the start of the
- * period. For example, a timestamp that is five seconds older than that revision is translated to five seconds before
- * the period began.
+ * current driver's clock. Instead, the driver assumes that the last catalog revision of its predecessor was written at
+ * the moment when the driver took over. For example, a timestamp that is five seconds older than that revision is
+ * translated to five seconds before the takeover.
  */
 final class DriverPeriod {
 
@@ -28,7 +28,7 @@ final class DriverPeriod {
     private final Set<Long> foundEnded;
 
     /**
-     * Starts a new period.
+     * Starts the period of a driver that has just taken over the catalog.
      *
      * @param found the catalog as earlier drivers left it
      * @param now the current time on this driver's clock
@@ -56,7 +56,7 @@ final class DriverPeriod {
         foundStamps.add(stamps.failedMillis());
     }
 
-    /** Returns the time at which this period began. */
+    /** Returns the time at which this driver took over the catalog. */
     long sinceMillis() {
         return sinceMillis;
     }
@@ -67,8 +67,9 @@ final class DriverPeriod {
     }
 
     /**
-     * Returns the time since which this driver has seen the operation at its current step. Time under earlier drivers
-     * is excluded, so that this time never causes the operation to be aborted.
+     * Returns the time since which this driver has seen the operation at its current step. If the step began under an
+     * earlier driver, the result is the time at which this driver took over. The time spent under earlier drivers thus
+     * never counts towards aborting the operation.
      */
     long seenSince(CatalogOperation operation) {
         long stamp = operation.at().sinceMillis();
@@ -86,7 +87,8 @@ final class DriverPeriod {
     }
 
     /**
-     * Returns whether the operation finished during this period, or finished before it but within the last ten minutes.
+     * Returns whether the operation finished after this driver took over, or finished earlier but within the last ten
+     * minutes.
      */
     boolean hasJustEnded(PastOperation past, long now) {
         return !foundEnded.contains(past.id()) || now - translate(past.endedMillis()) < RECENT_MILLIS;

@@ -13,8 +13,9 @@ import io.elastickv.embedded.internal.placement.plan.PlanSettings;
  *     during this time.
  * @param transferMillis the time without progress after which a leadership transfer is aborted; a transfer either
  *     succeeds within about a second or not at all
- * @param settleMillis the time for which an unanswered replica change is assumed to be able to take effect. The change
- *     is not recorded as undone before this time has passed. Splits and merges are fenced instead.
+ * @param settleMillis how long an unanswered request to add or remove a replica is assumed to be able to take effect.
+ *     The driver does not record the operation as rolled back before this time has passed. Splits and merges need no
+ *     such wait, because {@link Actions#fence} makes the shard ignore their delayed requests.
  * @param orphanSearchMillis the interval between searches for groups that are not in the catalog
  * @param passes the maximum number of consecutive steps that an operation executes before the driver turns to other
  *     work

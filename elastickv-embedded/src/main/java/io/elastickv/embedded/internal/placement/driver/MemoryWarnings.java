@@ -5,7 +5,10 @@ import io.elastickv.embedded.internal.placement.plan.Rule;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** Warns, once a minute for each rule, about repairs that wait because no node has enough memory. Not thread-safe. */
+/**
+ * Warns when the planner cannot repair or move a shard because no node has enough memory. The warning is issued at most
+ * once a minute for each planner rule. Not thread-safe.
+ */
 final class MemoryWarnings {
 
     private static final long INTERVAL_MILLIS = 60_000;

@@ -12,12 +12,16 @@ import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import java.util.List;
 
 /**
- * The steps of a merge, which moves all slots of the right shard into the left shard.
+ * The steps of a merge, which moves all slots of a shard (the right shard) into the shard whose slots directly precede
+ * them (the left shard).
  *
  * <p>The slots move one chunk at a time, starting at the boundary between the shards. For each chunk, the right shard
- * releases the slots, the left shard absorbs them, and the right shard deletes its copy. Between chunks, both shards
- * are consistent and the merge can be aborted. Once a chunk may have been released, the chunk must be completed,
- * because no shard serves its slots until the left shard has absorbed them.
+ * releases the slots, which means that it stops serving them. The left shard then absorbs the slots by taking over
+ * their data and ownership, and the right shard deletes its copy.
+ *
+ * <p>Between chunks, both shards are consistent and the merge can be aborted. Once the right shard may have released a
+ * chunk, the move of that chunk must be completed, because no shard serves its slots until the left shard has taken
+ * them over.
  *
  * <p>When the right shard has no slots left, the shard is removed from the catalog and its replicas are then deleted.
  */
@@ -56,8 +60,8 @@ final class MergeSteps implements Steps {
                         right == null ? null : Steps.fence(right, operation.at().epoch(), context);
                 yield whole == null ? StepResult.STAY : aborted(operation, merge, whole, context, why);
             }
-            // A released chunk must be absorbed, and an absorbed chunk must be deleted. No other operation would finish
-            // this work, so the merge cannot be aborted here.
+            // The merge cannot be aborted in these steps. The left shard must take over the slots that the right shard
+            // has released, and the right shard must then delete its copy. No other operation would finish this work.
             case ABSORB, DROP -> StepResult.STAY;
             default ->
                 StepResult.done(
@@ -110,13 +114,14 @@ final class MergeSteps implements Steps {
         }
         Ownership.Given given = owned.given();
         if (given != null && given.epoch() <= right.epoch()) {
-            // An aborted merge left this chunk behind. The catalog shows that the chunk was absorbed, so its data can
-            // be deleted.
+            // The right shard still holds the data of slots that it released in an earlier, aborted merge. The catalog
+            // shows that another shard has taken over those slots, so the data can be deleted.
             attempt.recordAnswer(context.actions().drop(right.id(), given.epoch()), context.now());
             return StepResult.STAY;
         }
         if (given != null) {
-            // Another driver has released a chunk in the meantime, and the chunk must be absorbed.
+            // In the meantime, another driver has made the right shard release a chunk of slots. No shard serves those
+            // slots, so the left shard must take them over next.
             boolean fits = given.to() == left.id()
                     && given.slots().first() == right.slots().first();
             return fits
@@ -183,9 +188,9 @@ final class MergeSteps implements Steps {
             edit.put(taking);
             if (isLast) {
                 edit.removeShard(right.id());
-                // The tombstone lists all nodes, because any node may still have a replica. For example, a replica may
-                // have been removed from the group without being notified. After the shard is deleted, no leader is
-                // left to notify that replica.
+                // The tombstone records the nodes that must still delete a replica of the merged shard. It lists all
+                // nodes, because a node may have a replica that was removed from the group without being notified.
+                // After the shard is deleted, no leader is left to notify that replica.
                 edit.put(new Tombstone(
                         right.id(), List.copyOf(context.catalog().nodes().keySet())));
             } else {
@@ -196,9 +201,9 @@ final class MergeSteps implements Steps {
     }
 
     /**
-     * Returns whether the left shard has absorbed the chunk even though no answer confirmed it. Repeating the request
-     * may be impossible, because the request goes to the right shard, and nothing is routed to the right shard after
-     * its last chunk has moved.
+     * Returns whether the left shard already owns the given chunk of slots, although no answer has confirmed the move.
+     * Repeating the request to move the chunk may never produce an answer. That request goes to the right shard, and no
+     * request is routed to the right shard after its last chunk has moved.
      */
     private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, DriverContext context) {
         Ownership owned = context.actions().ownership(left.id());
@@ -230,7 +235,8 @@ final class MergeSteps implements Steps {
                         .isDone()) {
             return StepResult.STAY;
         }
-        // Nodes that are down stay in the tombstone and delete their replicas when they return.
+        // Nodes that are down stay listed in the catalog's record of the merged shard (the tombstone), so that their
+        // replicas are deleted when the nodes return.
         List<String> left = all.stream().filter(node -> !up.contains(node)).toList();
         return StepResult.done("", edit -> {
             edit.put(new Tombstone(merge.right(), left));

@@ -16,7 +16,10 @@ import io.elastickv.embedded.internal.placement.plan.ReplicaState;
 import java.util.Map;
 import java.util.Set;
 
-/** Checks that an operation may begin: its subject exists, has not changed since planning, and is not busy. */
+/**
+ * Checks that a placement operation may begin. The shard or node that the operation changes must exist, must not have
+ * changed since the operation was planned, and must not be in use by another operation.
+ */
 final class OperationChecks {
 
     private final DriverContext context;
@@ -60,7 +63,10 @@ final class OperationChecks {
         busy.addAll(operation.groups());
     }
 
-    /** Admits an operator's request, for which the planner has not checked that the nodes have enough memory. */
+    /**
+     * Like {@link #admit}, for an operation that an operator has requested. Also checks that the nodes have enough
+     * memory, because the planner has not checked this operation.
+     */
     void admitRequested(Operation operation, Observations observations) throws RefusedException {
         admit(operation);
         Views views = new Views(context, observations.sizes());

@@ -17,7 +17,10 @@ final class OrphanGroups {
 
     private OrphanGroups() {}
 
-    /** Returns the orphan groups by id. Groups that have a tombstone or no replicas are omitted. */
+    /**
+     * Returns, by id, the Raft groups that exist on the nodes but not in the catalog. Groups without replicas are
+     * omitted, and so are merged shards that the catalog already lists for deletion.
+     */
     static Map<Integer, ReplicaSet> find(DriverContext context) {
         Map<Integer, ReplicaSet> orphans = new TreeMap<>(context.members());
         orphans.keySet().retainAll(context.catalog().orphans(context.members().keySet()));
@@ -27,8 +30,8 @@ final class OrphanGroups {
     }
 
     /**
-     * Deletes the remaining replicas of merged shards on the nodes that are reachable, and removes those nodes from the
-     * tombstones.
+     * Deletes the remaining replicas of merged shards on the nodes that are reachable. Those nodes are then removed
+     * from the tombstones, the catalog records that list the nodes that may still have such a replica.
      */
     static void deleteMergedReplicas(DriverContext context, CatalogEdit edit) {
         Set<Integer> busy = context.catalog().busyGroups();
@@ -50,7 +53,8 @@ final class OrphanGroups {
     }
 
     /**
-     * Deletes the orphan group if it owns no slots. Returns a description of the decision, or null if nothing was done.
+     * Deletes a Raft group that is not in the catalog, provided that the group owns no slots. Returns a description of
+     * the decision, or null if nothing was done.
      */
     static @Nullable String settle(int orphan, ReplicaSet members, DriverContext context) {
         Ownership owned = context.actions().ownership(orphan);

@@ -9,16 +9,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param epoch the version of the shard's slot ownership
  * @param slots the slots that the shard owns; empty if the shard has released all its slots
- * @param given the merge chunk that the shard has released but not yet deleted, or null if there is none
+ * @param given the slots that the shard has stopped serving in a merge but whose data it has not yet deleted, or null
+ *     if there is none
  */
 public record Ownership(
         long epoch, List<SlotRange> slots, @Nullable Given given) {
 
     /**
-     * A merge chunk that a shard has released.
+     * A range of slots that a shard has released in a merge, so that another shard can take them over.
      *
-     * @param epoch the epoch that resulted from the release
-     * @param to the shard that absorbs the chunk
+     * @param epoch the version of the slot ownership that resulted from the release
+     * @param to the shard that takes over the slots
      */
     public record Given(long epoch, SlotRange slots, int to) {}
 

@@ -105,7 +105,8 @@ public final class PlacementDriver {
         int common = observations.versionOf(state.nodes().keySet());
         if (common > settings.version() && !settings.upgradeHeld()) {
             commit(state.edit().put(settings.withVersion(common)).toDelta(now));
-            // every new cluster leaves the first version, so that step is not reported
+            // Every new cluster starts at the first version and is raised from there, so only later upgrades are
+            // reported.
             if (settings.version() > ClusterVersion.FIRST) {
                 events.decided(ClusterVersion.describe(common) + " is active");
             }
@@ -202,8 +203,8 @@ public final class PlacementDriver {
     private static Plan planForSelf(Views views, long now) {
         Plan plan = Planner.plan(views.self(), Loads.NONE, now);
         List<Plan.Step> steps = new ArrayList<>(plan.operations());
-        // This plan covers only the catalog's group. A node without a catalog replica may still hold replicas of
-        // shards, so this plan must not release nodes.
+        // This plan covers only the catalog's group, so it must not remove drained nodes from the cluster. A node
+        // without a catalog replica may still hold replicas of shards.
         steps.removeIf(step -> step.operation() instanceof Operation.ReleaseNode);
         return new Plan(steps, plan.notDone(), plan.summary());
     }
@@ -296,8 +297,9 @@ public final class PlacementDriver {
     }
 
     /**
-     * Executes steps until a pass changes nothing in the catalog or {@code passes} passes have run. The result of a
-     * step counts only after it is committed.
+     * Advances the running operations in passes, each of which executes one step of every operation. Stops when a pass
+     * changes nothing in the catalog or after {@code passes} passes. The result of a step counts only after it is
+     * committed to the catalog.
      */
     private void advance(long now, int passes) throws CatalogException {
         for (int i = 0; i < passes && !state.running().isEmpty(); i++) {

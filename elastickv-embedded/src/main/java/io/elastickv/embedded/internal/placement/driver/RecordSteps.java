@@ -11,8 +11,8 @@ import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 
 /**
- * The steps of operations that only change the catalog. These operations start or end hot-key relief, or release a
- * drained node.
+ * The steps of operations that only change the catalog. These operations start or end the special handling of a hot key
+ * (hot-key relief), or remove a drained node from the cluster.
  */
 final class RecordSteps implements Steps {
 

@@ -101,8 +101,9 @@ final class ReplicaSteps implements Steps {
         String why = operation.at().note();
         return switch (answer.state()) {
             case DONE -> {
-                // A request to add the replica may still be in flight. The rollback is complete only when the replica
-                // has stayed absent for the settle time.
+                // A delayed request to add the replica may still take effect. The rollback is therefore complete only
+                // when the replica has stayed absent for as long as such a request is assumed to last (the settleMillis
+                // setting).
                 yield attempt.hasSettled(context)
                                 && context.now() - context.period().seenSince(operation)
                                         >= context.settings().settleMillis()

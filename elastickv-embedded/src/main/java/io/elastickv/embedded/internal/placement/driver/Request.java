@@ -16,8 +16,8 @@ public sealed interface Request {
      * @param nodeId the identity of the node's data directory
      * @param zone the node's failure domain, or an empty string if none is configured
      * @param version the highest {@link ClusterVersion} that the node supports
-     * @param discovers whether the node uses discovery, in which case it may have been assigned a member's former
-     *     address
+     * @param discovers whether the node finds its peers through discovery; such a node may have been assigned an
+     *     address that another member had before
      */
     record Join(String name, String host, int port, String nodeId, String zone, int version, boolean discovers)
             implements Request {
@@ -46,7 +46,7 @@ public sealed interface Request {
     record Split(int shard, int firstSlot) implements Request {}
 
     /**
-     * Merges into a shard the shard whose slots directly follow its slots.
+     * Merges two adjacent shards. The shard {@code left} takes over the slots of the shard that directly follows it.
      *
      * @param right the id of the following shard as the requester knows it, so that a retry does not merge a further
      *     shard; or {@link CatalogOperation#NO_SHARD} to merge whichever shard follows

@@ -190,7 +190,8 @@ final class RequestHandler {
         }
         if (known == null) {
             // The join time must be later than the end of every finished operation, even if clocks disagree. Otherwise,
-            // an earlier release of a node with this name would appear to apply to the new membership.
+            // if a node with this name was removed from the cluster earlier, the history would suggest that the joining
+            // node has been removed.
             long joined = Math.max(context.now(), catalog.lastEndMillis() + 1);
             edit.put(new CatalogNode(
                     join.name(),
@@ -215,7 +216,7 @@ final class RequestHandler {
 
     void drain(Request.Drain drain) throws RefusedException {
         if (!catalog.nodes().containsKey(drain.node()) && catalog.hasReleased(drain.node(), 0)) {
-            return; // a retry of a drain that has already completed
+            return; // This is a retry of a drain that has already completed.
         }
         CatalogNode node = node(drain.node());
         if (node.lifecycle() == Lifecycle.DRAINING) {

@@ -72,8 +72,8 @@ public final class ScalingRunner {
     /**
      * Evaluates the policy and executes the decision. Call this method about once per second.
      *
-     * @param lately tests whether an operation finished recently; older node releases were reported by a previous
-     *     leader of the catalog
+     * @param lately tests whether an operation finished recently; a previous leader of the catalog has already notified
+     *     the application of nodes that were removed earlier
      * @param opsPerSecond the load by node name, for the nodes that have reported it recently
      * @throws CatalogException if a node could not be marked as draining; a later call tries again
      */
@@ -88,8 +88,8 @@ public final class ScalingRunner {
         notifyReleases(catalog, lately);
         Automation automation = catalog.settings().automation();
         if (automation == Automation.OFF) {
-            // Keep the times of the last request and change, because requested nodes may still be starting when
-            // automation is enabled again.
+            // Keep the times at which nodes were last requested and last joined or left. The requested nodes may still
+            // be starting when automation is enabled again, and must not be requested twice.
             memory = new Scaling.Memory(
                     Scaling.Memory.NOT, Scaling.Memory.NOT, memory.changedMillis(), memory.askedMillis());
             reason = "automation is OFF";
@@ -131,8 +131,8 @@ public final class ScalingRunner {
     }
 
     /**
-     * Notifies the application of released nodes. The releases are read from the catalog, so that the next driver
-     * reports a release if the previous driver stopped before reporting it.
+     * Notifies the application of drained nodes that have been removed from the cluster. The removals are read from the
+     * catalog, so that the next driver reports a removal if the previous driver stopped before reporting it.
      */
     private void notifyReleases(CatalogState catalog, Predicate<PastOperation> lately) {
         for (PastOperation past : catalog.past()) {

@@ -16,12 +16,12 @@ import java.util.List;
  * The steps that move a contiguous range of slots into a shard of its own.
  *
  * <p>A split entry in a shard's log can only split off all slots from a given slot onwards. Isolating a range therefore
- * takes up to two splits, first after the end of the range and then at its start. The id and the epoch of each new
- * shard are recorded in the catalog before the split. A driver that takes over later thus creates the same shard or
- * finds that the shard already exists.
+ * takes up to two splits, first after the end of the range and then at its start. The id and the epoch (the version of
+ * the slot ownership) of each new shard are recorded in the catalog before the split. A driver that takes over later
+ * thus creates the same shard or finds that the shard already exists.
  *
- * <p>Finally, the leadership of the shard that owns the range is transferred to the intended leader. That shard is the
- * parent if the range was at the start of the parent's slots.
+ * <p>Finally, the leadership of the shard that owns the range is transferred to the intended leader. If the range was
+ * at the start of the original shard's slots, the original shard owns the range. Otherwise, a new shard does.
  */
 final class SplitSteps implements Steps {
 
@@ -36,7 +36,10 @@ final class SplitSteps implements Steps {
         return run.first() > owned.first() ? run.first() : -1;
     }
 
-    /** Returns the slot range that the operation isolates. An admitted split has exactly one range. */
+    /**
+     * Returns the slot range that the operation moves into a shard of its own. The driver starts a split only if it has
+     * exactly one range.
+     */
     static SlotRange run(Operation.SplitShard split) {
         return split.childSlots().get(0);
     }
@@ -172,8 +175,8 @@ final class SplitSteps implements Steps {
     }
 
     /**
-     * Returns the record of the new shard. The child inherits the parent's timestamps, the relieved keys in its slots
-     * and, initially, the preferred leader.
+     * Returns the catalog record of the new shard. The new shard inherits the parent's timestamps, the special handling
+     * of the hot keys in its slots and, initially, the parent's preferred leader.
      */
     private static CatalogShard child(CatalogShard parent, CatalogOperation.At at, long now) {
         SlotRange slots = piece(at);
@@ -205,8 +208,8 @@ final class SplitSteps implements Steps {
                     }
                 });
             case REFUSED -> {
-                // The target node may not have applied the split yet, in which case its replica of the child does not
-                // exist. Retry until that explanation becomes unlikely.
+                // The target node may have refused only because it has not applied the split yet and so has no replica
+                // of the new shard. Retry for a limited time before finishing without the transfer.
                 yield attempt.hasStalled(context.settings().settleMillis(), context.now())
                         ? StepResult.done(
                                 "the shard is split, but the leadership was not transferred: " + answer.text(),

@@ -32,8 +32,8 @@ final class StepRunner {
     }
 
     /**
-     * Discards the state of all attempts. Afterwards, every step assumes that a request from another driver may still
-     * take effect.
+     * Discards what this driver knows about the requests that it has sent for the running operations. Afterwards, every
+     * step assumes that a request from another driver may still take effect.
      */
     void forget() {
         attempts.clear();
@@ -173,8 +173,8 @@ final class StepRunner {
 
     private static boolean mayStillComplete(Steps steps, CatalogOperation operation, DriverContext context) {
         DriverSettings settings = context.settings();
-        // Wait no longer than the grace period. After that, the replicas on lost nodes must be replaced, which is
-        // impossible while this operation keeps the shards busy.
+        // Wait no longer than the grace period, after which a node that is down counts as lost. The replicas on a lost
+        // node must be replaced, which is impossible while this operation keeps the shards busy.
         long maxWaitMillis =
                 Math.min(settings.halfDoneMillis(), settings.planning().graceMillis());
         return steps.isHalfDone(operation) && context.now() - context.period().seenSince(operation) < maxWaitMillis;

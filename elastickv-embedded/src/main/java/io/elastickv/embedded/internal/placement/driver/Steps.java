@@ -37,11 +37,12 @@ public interface Steps {
     }
 
     /**
-     * Prevents a pending split or chunk release from ever taking effect, unless it already has. If the fence succeeds,
-     * the shard has a new epoch and still owns all its slots.
+     * Prevents a pending split, or a pending release of slots in a merge, from ever taking effect, unless it already
+     * has. Such a request applies only to one epoch (version of the slot ownership), so this method makes the shard
+     * change its epoch. On success, the shard has a new epoch and still owns all its slots.
      *
      * @param epoch the epoch that the shard would have after the pending change
-     * @return the shard's record after the fence, or null if the change has taken effect or the outcome is not known
+     * @return the shard's record with the new epoch, or null if the change has taken effect or the outcome is not known
      *     yet
      */
     static @Nullable CatalogShard fence(CatalogShard shard, long epoch, DriverContext context) {
@@ -51,8 +52,9 @@ public interface Steps {
     }
 
     /**
-     * Returns the shard's updated record if the shard reports a new epoch and unchanged slots, which means that the
-     * shard was fenced. Returns null otherwise.
+     * Returns the shard's updated record if {@link #fence} has cancelled the pending change to the shard, and null
+     * otherwise. A shard whose change was cancelled reports a new epoch (version of the slot ownership) and unchanged
+     * slots.
      */
     static @Nullable CatalogShard fenced(CatalogShard shard, Ownership owned) {
         return owned.epoch() != shard.epoch() && owned.owns(shard.slots())
@@ -61,8 +63,9 @@ public interface Steps {
     }
 
     /**
-     * Returns the reason to record for an operation whose shard turns out to be fenced. Either an earlier driver
-     * aborted the operation, or this driver did and received no confirmation in time.
+     * Returns the reason to record when a step finds that its split or merge has already been cancelled on the shard
+     * (see {@link #fence}). Either an earlier driver aborted the operation, or this driver aborted it and received no
+     * confirmation in time.
      */
     static String whyFenced(CatalogOperation operation) {
         String note = operation.at().note();

@@ -15,9 +15,10 @@ import java.util.List;
  * whose rates round to zero are omitted, so the size of a report depends on the number of busy slots. A report with
  * 10,000 busy slots takes 50 KB.
  *
- * <p>The original decoder of version 1 reads only two bits of a replica's flags and accepts no data after the last
- * replica. The node's utilization is therefore stored in the other six bits, with the same value for every replica.
- * Nodes that do not know about the utilization can still read the report.
+ * <p>The node's utilization was added to the format without a new version. The original decoder accepts no data after
+ * the last replica, but it reads only two bits of each replica's flags byte. The utilization is therefore stored in the
+ * other six bits of that byte, with the same value for every replica. Nodes with the original decoder can still read
+ * the report.
  */
 public final class LoadReportCodec {
 

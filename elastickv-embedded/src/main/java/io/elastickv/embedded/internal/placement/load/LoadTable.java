@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The latest load report of each node, kept on the node that runs the placement driver. A new table is complete as soon
- * as every node has reported once, except that the table cannot know how long a shard has already been cold. A node's
- * last report remains valid for {@link #SILENT_MILLIS}.
+ * as every node has reported once. The only exception is the time for which a shard has been cold (almost idle), which
+ * a new table has to start measuring again. A node's last report remains valid for {@link #SILENT_MILLIS}.
  *
  * <p>This class is thread-safe. It reads no clock, so callers pass the current time.
  */
@@ -72,14 +72,18 @@ public final class LoadTable {
         Received before = byNode.get(report.node());
         boolean overtaken = before != null
                 && report.wallMillis() < before.report.wallMillis()
-                && nowMillis - before.atMillis < SILENT_MILLIS; // after that, assume that the node's clock was set back
+                // If the previous report has expired, an earlier timestamp means that the node's clock was set back.
+                && nowMillis - before.atMillis < SILENT_MILLIS;
         if (!overtaken) {
             byNode.put(report.node(), new Received(report, nowMillis));
             cachedStats = null;
         }
     }
 
-    /** Discards all reports and cold times, for example because the placement driver has moved to another node. */
+    /**
+     * Discards all reports and the times since which shards have been almost idle, for example because the placement
+     * driver has moved to another node.
+     */
     public synchronized void clear() {
         byNode.clear();
         coldSince.clear();
@@ -203,7 +207,7 @@ public final class LoadTable {
 
     /**
      * Returns a table with the reports that {@link #encode} wrote. The table is suitable for statistics but not for
-     * planning, because it does not know how long shards have been cold.
+     * planning, because it does not know how long shards have been almost idle.
      *
      * @param nowMillis the current time on the clock that the new table will use
      * @throws IllegalArgumentException if the bytes are corrupt or have an unsupported format version

@@ -11,8 +11,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A node's report of its memory. The report is a message of its own because released nodes reject a {@link LoadReport}
- * with additional fields, while they ignore a message that they do not know.
+ * A node's report of its memory. The report is a separate message and not a part of the {@link LoadReport}. Nodes that
+ * run an earlier release would reject a load report with additional fields, but they ignore a message that they do not
+ * know.
  *
  * <pre>
  * version u8 = 1 | off heap u8 | heap: free zigzag, limit | process: free zigzag, limit
@@ -20,8 +21,8 @@ import java.util.TreeSet;
  * footprint: entries, data bytes, index bytes
  * </pre>
  *
- * @param room the node's free memory, less its reservations
- * @param replicas the footprints of the node's complete replicas, by shard
+ * @param room the node's free memory, minus the memory that it has reserved for replicas
+ * @param replicas the amount of data in each of the node's complete replicas, by shard
  * @param reserved the shards for which the node has reserved memory
  */
 public record MemoryReport(MemoryRoom room, Map<Integer, Footprint> replicas, Set<Integer> reserved) {

@@ -11,7 +11,10 @@ import java.util.Set;
 /** The latest memory report of each node, kept on the node that leads the catalog. Thread-safe. */
 public final class MemoryTable {
 
-    /** A typical size of a key in the index, for shards whose replicas do not report a footprint. */
+    /**
+     * The typical size of a key in the index. It is used to estimate the memory of a shard whose replicas do not report
+     * their size in memory.
+     */
     private static final long ASSUMED_INDEX_BYTES = 100;
 
     private record Received(MemoryReport report, long atMillis) {}
@@ -26,8 +29,8 @@ public final class MemoryTable {
     /**
      * Returns the planner's view of the recent reports.
      *
-     * @param loads the statistics from the load reports, which stand in for the footprint of a shard whose replicas are
-     *     all on nodes of an earlier release
+     * @param loads the statistics from the load reports. Nodes of an earlier release send no memory reports, so the
+     *     size of a shard that has replicas only on such nodes is estimated from these statistics.
      */
     public synchronized MemoryView view(Collection<ShardLoadStats> loads, long nowMillis) {
         byNode.values().removeIf(received -> nowMillis - received.atMillis > LoadTable.SILENT_MILLIS);

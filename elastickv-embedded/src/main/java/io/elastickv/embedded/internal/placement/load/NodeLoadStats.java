@@ -31,8 +31,9 @@ public record NodeLoadStats(
         long heardMillis) {
 
     /**
-     * Computes a node's statistics from its report. Each replica's writes are scaled to the shard's write rate, so that
-     * the work of catching up is excluded.
+     * Computes a node's statistics from its report. A replica that is catching up applies writes much faster than
+     * clients send them. To exclude that temporary work, each replica's write load is scaled to the write rate of its
+     * shard.
      *
      * @param shards the per-shard statistics, computed from the reports of all nodes
      */

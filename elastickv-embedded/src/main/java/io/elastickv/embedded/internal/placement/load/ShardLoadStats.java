@@ -75,8 +75,8 @@ public record ShardLoadStats(
             bytes += reading.readBytesPerSecond();
             SlotLoads here = SlotLoads.of(reading.slots(), reading.slotReads());
             if (each.node().equals(first.node()) && reading.slots().length > 0) {
-                // A leader that reports no slots does so deliberately, because it has not identified their hot keys
-                // yet. The writes per slot are omitted in that case.
+                // Add the per-slot write rates only if the leader reports per-slot loads. A leader deliberately omits
+                // those loads until it has identified the hot keys in the slots.
                 here = here.plus(SlotLoads.of(writes.slots(), writes.slotWrites()));
             }
             slots = slots.plus(here);

@@ -52,8 +52,8 @@ final class BudgetTracker {
     }
 
     /**
-     * Returns whether the node may send another snapshot. Returns true for an unknown node, because the sender for a
-     * shard without a leader is not known.
+     * Returns whether the node may send another snapshot. Returns true for an unknown node, which the caller passes
+     * when the shard has no leader and the sender is therefore not known.
      */
     boolean roomOutOf(int node) {
         return node == NodeTable.UNKNOWN || out[node] < budgets.movesOutPerNode();

@@ -7,7 +7,7 @@ package io.elastickv.embedded.internal.placement.plan;
  *   <li>The node transfers all its leaderships. Transfers are cheap, and they route the clients' requests away from the
  *       node.
  *   <li>The node's replicas move to other nodes. A replica moves only while its shard has a quorum.
- *   <li>The node is released and may shut down.
+ *   <li>The node is removed from the cluster and may shut down.
  * </ol>
  *
  * <p>If no other replica can lead a shard, the leadership moves together with the replica in the second stage.
@@ -71,7 +71,8 @@ final class DrainRule {
                 continue;
             }
             if (!planning.isFree(shard) && !shards.busy[shard]) {
-                continue; // an operation on this shard failed recently; do not delay the other shards for it
+                // An operation on this shard failed recently, so skip the shard instead of delaying the other shards.
+                continue;
             }
             left++;
             if (planning.isFree(shard) && planning.roomFor(RULE, shard)) {

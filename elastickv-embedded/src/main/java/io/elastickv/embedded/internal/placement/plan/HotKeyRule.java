@@ -3,9 +3,10 @@ package io.elastickv.embedded.internal.placement.plan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts hot-key relief for a key that causes nearly all the load of a hot shard. A slot cannot be divided, so a split
- * would only move such a load to another shard. The relief ends when the key's share has fallen clearly or the shard
- * has cooled down.
+ * Starts hot-key relief for a key that causes nearly all the load of a hot shard. Relief spreads the key's reads over
+ * the shard's replicas and limits the key's writes. A split would not help, because a slot cannot be divided and the
+ * whole load would only move to another shard. The relief ends when the key's share of the load has fallen clearly or
+ * the shard is no longer hot.
  */
 final class HotKeyRule {
 
@@ -23,7 +24,8 @@ final class HotKeyRule {
 
     void apply() {
         for (int s = 0; s < shards.size; s++) {
-            // A new driver has no load reports at first, and a missing report must not end the relief.
+            // A new placement driver has no load reports at first. A missing report must not be mistaken for a low
+            // load, which would end the special handling of the shard's hot keys.
             if (shards.hasLoadReport[s] && !shards.state(s).relieved().isEmpty()) {
                 endRelief(s);
             }
@@ -48,7 +50,7 @@ final class HotKeyRule {
 
     /**
      * Returns the key that causes so much of the shard's load that a split would not help, or null if there is none.
-     * The key may already be under relief.
+     * The key may already be treated as a hot key.
      */
     @Nullable
     HotKey dominant(int shard) {

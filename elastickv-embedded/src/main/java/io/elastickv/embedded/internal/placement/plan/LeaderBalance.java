@@ -12,13 +12,14 @@ import java.util.List;
  * <ol>
  *   <li>Nodes whose total load is too high transfer leaderships to less loaded nodes.
  *   <li>Leaderships return to their preferred nodes.
- *   <li>The load that results from leading is balanced within a tighter band and on the long-term average, provided
- *       that the total loads stay balanced.
+ *   <li>The part of each node's load that results from leading shards is balanced. This stage uses the long-term
+ *       average and tolerates a smaller deviation from the mean than the first stage. A transfer must keep the nodes'
+ *       total loads balanced.
  * </ol>
  *
- * <p>In an idle cluster, the third stage balances the number of leaders instead. If there is load but no reason to
- * spread it (see {@link Shortage}), the third stage only gives leaderships to nodes that lead far fewer slots than
- * average, such as new nodes.
+ * <p>Two cases change the last stage, which normally balances the load of leading. In an idle cluster, that stage
+ * balances the number of leaders instead. If there is load but spreading it is not worthwhile (see {@link Shortage}),
+ * that stage only gives leaderships to nodes that lead far fewer slots than average, such as new nodes.
  *
  * <p>A transfer is planned only if it clearly lowers the higher load of the two nodes involved. Every transfer
  * therefore lowers the sum of the squared loads, so transfers cannot form a cycle while the load is constant.
@@ -27,9 +28,10 @@ final class LeaderBalance {
 
     private static final Rule RULE = Rule.LEADER_BALANCE;
     /**
-     * The minimum gain of a transfer, as a fraction of the load that the transfer moves. With few shards, no
-     * distribution lies within the narrow band. This minimum prevents measurement noise from causing transfers to a
-     * distribution that is barely better.
+     * The minimum amount by which a leadership transfer must lower the busier node's load, as a fraction of the load
+     * that the transfer moves. With few shards, no assignment of leaders brings all nodes close enough to the mean, so
+     * the planner keeps looking for transfers. Without this minimum, measurement noise would then cause transfers that
+     * barely improve the balance.
      */
     private static final double LEAST_PART = 0.5;
 
@@ -147,8 +149,9 @@ final class LeaderBalance {
     }
 
     /**
-     * Returns whether the short-term load confirms that the node is above or below the mean. Only the leading load
-     * needs this confirmation, because it is balanced on the long-term average.
+     * Returns whether the node's short-term load confirms that the node is above or below the mean. The load from
+     * leading shards is balanced on its long-term average, which may be out of date, and therefore needs this
+     * confirmation. For all other measures, the result is true.
      */
     private boolean agrees(Measure measure, int node, boolean high) {
         double mean = nodes.mean(nodes.leadLoad);
@@ -209,10 +212,13 @@ final class LeaderBalance {
     }
 
     /**
-     * Returns the minimum cost of a shard that is worth transferring from the node. Transferring a much cheaper shard
-     * would only change the clients' routes. The minimum is a quarter of the mean cost of the shards that the node
-     * leads. For the total load, the minimum is also at least a quarter of the node's mean load per replica. The second
-     * bound matters for a node that follows a hot shard and leads only idle shards.
+     * Returns the minimum cost that a shard must have for a transfer of its leadership from the node to be worthwhile.
+     * Transferring a much cheaper shard would reroute clients without noticeably changing the load. The minimum is a
+     * quarter of the mean cost of the shards that the node leads.
+     *
+     * <p>When the total load is being balanced, the minimum is also at least a quarter of the node's mean load per
+     * replica. This keeps a node that is busy as the follower of a hot shard from transferring the idle shards that it
+     * leads.
      */
     private double worthwhile(Measure measure, int node) {
         double sum = 0;

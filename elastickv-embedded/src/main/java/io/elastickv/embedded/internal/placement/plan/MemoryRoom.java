@@ -10,32 +10,38 @@ package io.elastickv.embedded.internal.placement.plan;
  */
 public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
 
-    /** The room of a node that does not report its memory. Everything fits. */
+    /** The value for a node that does not report its memory. Every replica is assumed to fit on such a node. */
     public static final MemoryRoom UNKNOWN = new MemoryRoom(false, Pool.UNLIMITED, Pool.UNLIMITED);
 
-    /** The objects of one entry in a heap bucket. */
+    /** The heap engine's overhead per entry, for the Java objects that hold the entry. */
     private static final long HEAP_ENTRY_BYTES = 136;
 
-    // An off-heap map has a hash table, rounds entries up to chunks, and touches some pages even when nearly empty.
+    // The following constants estimate the overhead of an off-heap map. The map has a hash table, rounds each entry up
+    // to whole allocation units, and touches some memory pages even when it is nearly empty.
     private static final long OFF_HEAP_ENTRY_BYTES = 20;
     private static final long OFF_HEAP_WASTE_DIVISOR = 16;
     private static final long PAGE_BYTES = 4096;
     private static final long MAX_SPARSE_BYTES = 3 << 20;
 
-    // The buffers and garbage of a transfer grow with the receiver's heap.
+    // Receiving a replica temporarily needs extra memory for buffers and garbage, and the amount grows with the
+    // receiver's heap. The estimate is at most the memory limit divided by this number.
     private static final long TRANSFER_DIVISOR = 32;
     private static final long MAX_TRANSFER_BYTES = 64 << 20;
 
-    /** The share of a node's capacity for data that optional moves leave free for new writes. */
+    /**
+     * The share of a node's capacity for data that must stay free for new writes after an optional move of a replica,
+     * such as a move for balancing.
+     */
     private static final double SPARE_SHARE = 0.1;
 
     /** How close to its limit a new replica may bring a node. */
     public enum Margin {
-        /** For repairs and for moves that an operator asks for. */
+        /** The replica may fill the node up to its limit. Used for repairs and for moves that an operator requests. */
         NONE(0),
         /**
-         * For a replica that the node had before it lost its data. A node that was full must be able to become as full
-         * again, although the estimate is too high and includes the transfer.
+         * The replica's estimated size may exceed the node's limit by 8 %. Used when a node that has lost its data
+         * receives a replica that it had before. The estimate is too high and includes the temporary memory of the
+         * transfer, so without this margin a node that was full could not get all its replicas back.
          */
         OVERDRAFT(-0.08);
 
@@ -47,7 +53,7 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     }
 
     /**
-     * One kind of memory.
+     * The free space and the limit of one kind of memory, which is either the heap or the whole process.
      *
      * @param freeBytes the bytes left below the limit; negative if the limit is exceeded
      * @param limitBytes the usage at which the node refuses writes
@@ -80,8 +86,9 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     }
 
     /**
-     * Returns whether the node can receive a replica and still has room for new writes. The memory that the application
-     * uses is not part of the capacity for data, so a large application does not keep a small store from being moved.
+     * Returns whether the node can receive a replica and still has room for new writes. The required room is a share of
+     * the node's capacity for data, which excludes the memory that the application itself uses. A node whose
+     * application uses most of the memory can therefore still receive small replicas.
      *
      * @param held the data of the replicas that the node already has
      */
@@ -96,14 +103,17 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
         return new MemoryRoom(offHeap, heap.minus(heapBytes(replica)), process.minus(processBytes(replica)));
     }
 
-    /** Returns the share of the tighter of the two limits that a replica occupies. */
+    /** Returns the fraction of the heap limit or of the process limit that a replica occupies, whichever is larger. */
     public double shareOf(Footprint replica) {
         return Math.max(
                 (double) heapBytes(replica) / Math.max(1, heap.limitBytes),
                 (double) processBytes(replica) / Math.max(1, process.limitBytes));
     }
 
-    /** Describes the shortage for a replica that does not fit. The text continues a sentence about the node. */
+    /**
+     * Describes how much memory a replica needs and how much is free, for a replica that does not fit. The text starts
+     * with "needs", so that the caller can put the node's name in front of it.
+     */
     public String describeShortage(Footprint replica) {
         boolean ofHeap = !offHeap || !heap.fits(heapBytes(replica), Margin.NONE);
         Pool pool = ofHeap ? heap : process;

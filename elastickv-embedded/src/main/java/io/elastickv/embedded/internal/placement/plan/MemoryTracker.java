@@ -7,9 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the memory that each node has left once all running and planned operations have delivered their data.
  *
- * <p>A node's report names the shards that it accounts for. Every other replica that the node has or is about to get is
- * subtracted here, so a transfer counts exactly once, however old the report is. Memory that an operation will release
- * is not counted before the node reports it as free.
+ * <p>A node's memory report lists the shards whose replicas it has already subtracted from its free memory. This class
+ * subtracts every other replica that the node has or is about to get. A replica that is being transferred is thus
+ * counted exactly once, however old the report is. Memory that an operation will release is not counted as free until
+ * the node reports it as free.
  */
 final class MemoryTracker {
 
@@ -49,7 +50,7 @@ final class MemoryTracker {
         }
     }
 
-    /** Accounts for a replica on a node, unless the node's report already does. */
+    /** Subtracts a replica from the node's free memory, unless the node's own report has already done so. */
     void takeReplica(int shard, int node) {
         held[node] = held[node].plus(footprints[shard]);
         if (!reported[node].counted().contains(shards.state(shard).id())) {
@@ -76,12 +77,12 @@ final class MemoryTracker {
         return rooms[node].fitsAmply(footprints[shard], held[node]);
     }
 
-    /** Describes the shortage of a node on which the shard does not fit. */
+    /** Describes how much memory the shard needs and how much the node has free, for a shard that does not fit. */
     String describeShortage(int shard, int node) {
         return "node " + nodes.name(node) + " " + rooms[node].describeShortage(footprints[shard]);
     }
 
-    /** Describes the shortage of a node that prevents a merge, or returns null if all nodes have room. */
+    /** Describes a node that has too little memory for the merge, or returns null if all nodes have enough. */
     @Nullable
     String shortageInMerge(int left, int right) {
         if (footprints[right].equals(Footprint.NONE)) {
@@ -97,9 +98,10 @@ final class MemoryTracker {
     }
 
     /**
-     * Returns the additional memory that a node needs during a merge. The heap engine releases each chunk of the right
-     * shard as soon as the chunk has moved. An off-heap map keeps its memory until the right shard is deleted, so the
-     * node briefly holds the data twice.
+     * Returns the additional memory that a node needs while the shard {@code right} is merged into its neighbor. The
+     * data moves in chunks, and the heap engine frees the old copy of each chunk as soon as the chunk has moved. An
+     * off-heap map keeps its memory until the shard {@code right} is deleted, so the node briefly holds all the data
+     * twice.
      */
     private Footprint growthInMerge(int right, int node) {
         Footprint whole = footprints[right];

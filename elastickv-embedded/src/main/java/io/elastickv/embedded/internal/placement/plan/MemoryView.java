@@ -7,7 +7,7 @@ import java.util.Set;
  * The planner's input about memory.
  *
  * @param nodes the nodes that report their memory, by name; a missing node is assumed to have room
- * @param footprints the most data that a new replica holds while it catches up, by shard
+ * @param footprints the maximum amount of data that a new replica holds while it catches up, by shard
  */
 public record MemoryView(Map<String, Node> nodes, Map<Integer, Footprint> footprints) {
 
@@ -18,7 +18,7 @@ public record MemoryView(Map<String, Node> nodes, Map<Integer, Footprint> footpr
      * The memory of one node.
      *
      * @param room the node's free memory
-     * @param counted the shards whose replicas {@code room} already accounts for in full
+     * @param counted the shards whose replicas have already been subtracted in full from {@code room}
      */
     public record Node(MemoryRoom room, Set<Integer> counted) {
 

@@ -5,11 +5,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges adjacent shards that have both been cold for a long time.
+ * Merges adjacent shards that have both been cold (almost idle) for a long time.
  *
  * <p>Two shards can merge only if they have the same replica nodes and the same leader. Pairs that already have the
- * same replica nodes are handled first. In any other pair, the smaller shard is aligned with the larger shard by moving
- * one replica at a time and then transferring the leadership. Later rules do not touch a pair that is being aligned.
+ * same replica nodes are handled first. For any other pair, the rule first moves the smaller shard's replicas, one at a
+ * time, to the nodes of the larger shard, and then transfers the smaller shard's leadership. The rules that run later
+ * in the planning pass leave both shards alone in the meantime.
  */
 final class MergeRule {
 
@@ -162,7 +163,8 @@ final class MergeRule {
                 if (better
                         && !shards.isOn(stays, here)
                         && targets.fitsAmply(follows, there, size)
-                        && targets.keepsZones(follows, here, there)) { // otherwise ZoneRule would undo the move
+                        // Keep the spread over the zones, or ZoneRule would undo the move.
+                        && targets.keepsZones(follows, here, there)) {
                     from = here;
                     to = there;
                 }

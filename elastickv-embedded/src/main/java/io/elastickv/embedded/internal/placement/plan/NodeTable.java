@@ -16,8 +16,8 @@ final class NodeTable {
     static final int UNKNOWN = -1;
 
     /**
-     * The time for which a node stays {@link #doubtful}, as a multiple of the failure cooldown. The time is long enough
-     * for the other nodes to be tried.
+     * How long the planner prefers other nodes after a node has failed to take a replica, as a multiple of the cooldown
+     * that follows a failure. The time is long enough for the other nodes to be tried.
      */
     private static final int DOUBTFUL_COOLDOWNS = 12;
 
@@ -91,7 +91,8 @@ final class NodeTable {
             zone[i] = zoneNumbers.computeIfAbsent(node.zone(), unused -> zoneNumbers.size());
             draining[i] = node.lifecycle() == NodeState.Lifecycle.DRAINING;
             up[i] = node.liveness() == NodeState.Liveness.UP;
-            // A draining node gets no grace period, because the node is leaving anyway.
+            // A draining node that is down counts as lost immediately, without the usual grace period, because the node
+            // is leaving anyway.
             lost[i] = node.liveness() == NodeState.Liveness.DOWN
                     && (draining[i] || now - node.livenessSinceMillis() >= settings.graceMillis());
             active[i] = up[i] && node.lifecycle() == NodeState.Lifecycle.ACTIVE;
@@ -129,7 +130,7 @@ final class NodeTable {
         steadyLoad[node] += cost * steadiness;
     }
 
-    /** Adds a cost to both the node's leading load and its total load. */
+    /** Adds the cost of leading a shard to both {@link #leadLoad} and the node's total load. */
     void lead(int node, double cost, double steadiness) {
         carry(node, cost, steadiness);
         leadLoad[node] += cost;
@@ -165,8 +166,8 @@ final class NodeTable {
     }
 
     /**
-     * Returns the sum of the values of all nodes that are not lost, divided by the number of active nodes. The active
-     * nodes eventually have to carry that whole sum.
+     * Returns the mean of a metric per active node. The sum covers all nodes that are not lost, including draining and
+     * temporarily unreachable nodes, because the active nodes eventually have to carry that whole sum.
      */
     double mean(double[] metric) {
         double sum = 0;

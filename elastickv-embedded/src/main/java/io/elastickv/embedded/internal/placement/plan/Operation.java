@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A change to the placement of shards and replicas. An operation may take several steps and can be resumed after any
  * step. An operation does nothing if its change has already been made. An operation is aborted if the shard's epoch
- * differs from the epoch for which the operation was planned.
+ * (the version of its slot ownership) has changed since the operation was planned.
  */
 public sealed interface Operation extends Writable {
 
@@ -44,7 +44,7 @@ public sealed interface Operation extends Writable {
         /** Returns the shard's id. */
         int shard();
 
-        /** Returns the epoch that the shard had when the operation was planned. */
+        /** Returns the epoch (the version of the slot ownership) that the shard had when the operation was planned. */
         long epoch();
 
         @Override
@@ -304,7 +304,7 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** Ends the hot-key relief of a key. */
+    /** Ends the hot-key relief of a key, so that its reads and writes are handled like those of any other key. */
     record EndRelief(int shard, long epoch, int slot, Bytes key) implements OfKey {
         @Override
         public Kind kind() {

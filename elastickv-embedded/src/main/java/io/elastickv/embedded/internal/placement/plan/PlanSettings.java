@@ -94,19 +94,22 @@ public record PlanSettings(
 
     /**
      * The thresholds that determine when nodes are out of balance and when spreading their load is worthwhile. The
-     * first five values are multiples of the mean load. The last two values are fractions of a node's capacity.
+     * values {@code scarce} and {@code room} are fractions of a node's capacity. The other values are multiples of the
+     * mean load.
      *
-     * @param start balancing takes load from a node above this value and gives load to a node below its inverse
+     * @param start balancing takes load from a node that is above {@code start} times the mean, and gives load to a
+     *     node that is below the mean divided by {@code start}
      * @param stop balancing continues until the node reaches this value; the gap to {@code start} provides hysteresis
      * @param gain the minimum amount by which an operation must lower the higher load of its two nodes
-     * @param leaderStart the equivalent of {@code start} for the leading load; the band is tighter because a leadership
-     *     transfer moves no data
-     * @param leaderStop the equivalent of {@code stop} for the leading load
+     * @param leaderStart the equivalent of {@code start} for the load that results from leading shards; the value is
+     *     closer to 1 because a leadership transfer moves no data
+     * @param leaderStop the equivalent of {@code stop} for the load that results from leading shards
      * @param scarce the utilization from which a node is short of capacity. At this utilization, a request waits in the
      *     queue for several times its service time, and the wait grows quickly with more load.
-     * @param room the utilization up to which a node can take load from a node that is short of capacity. Nodes that
-     *     share a machine measure the same utilization at different instants, and the gap to {@code scarce} prevents
-     *     such nodes from shifting load to each other.
+     * @param room the utilization up to which a node can take load from a node that is short of capacity. The value is
+     *     well below {@code scarce}, because nodes that share a machine measure the same utilization at different
+     *     instants. Without the gap, small differences between their readings would make such nodes shift load to each
+     *     other.
      */
     public record Balance(
             double start, double stop, double gain, double leaderStart, double leaderStop, double scarce, double room) {
@@ -121,7 +124,8 @@ public record PlanSettings(
     }
 
     /**
-     * The thresholds for splits and for hot-key relief.
+     * The thresholds for splits and for hot-key relief, which spreads a key's reads over the replicas and limits its
+     * writes.
      *
      * @param minShare the minimum load of a shard that may be split, as a fraction of the mean load of a node
      * @param imbalance the maximum imbalance of a split, which is the difference between the loads of the two parts

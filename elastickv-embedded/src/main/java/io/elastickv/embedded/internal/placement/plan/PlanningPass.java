@@ -81,7 +81,8 @@ final class PlanningPass {
 
     /** Records that an action was considered but not taken. */
     void recordNotDone(Rule rule, String subject, String reason) {
-        // Memory shortages differ only in their numbers. They are grouped so that they do not crowd out other reasons.
+        // The reasons that report a lack of memory differ only in their numbers. Group them as one reason, so that they
+        // do not crowd out other reasons in the plan.
         String kind = rule + (reason.startsWith(Plan.NotDone.NO_MEMORY) ? Plan.NotDone.NO_MEMORY : reason);
         Plan.NotDone earlier = notDone.get(kind);
         if (earlier != null) {
@@ -128,16 +129,18 @@ final class PlanningPass {
     }
 
     /**
-     * Returns whether the node can take the given cost when there is no shortage of capacity. The node must stay at or
-     * below the mean, so that it does not have to shed the load again as soon as capacity becomes short.
+     * Returns whether the node's load stays at or below the mean after the given cost is added. This limit applies to
+     * moves that are made while no node is short of CPU capacity. A node above the mean would have to shed the load
+     * again as soon as capacity became short.
      */
     boolean bears(int node, double cost) {
         return nodes.load[node] + cost <= meanLoad;
     }
 
     /**
-     * Returns whether a transfer that balances the leading load keeps the total loads of both nodes well within the
-     * tolerated band. Otherwise, balancing the total load would immediately undo the transfer.
+     * Returns whether the total loads of both nodes stay close to the mean after a leadership transfer. The check
+     * applies to transfers that balance only the load from leading shards. If such a transfer unbalanced the total
+     * loads, the balancing of the total load would immediately undo it.
      */
     boolean keepsTotalLoadBalanced(double leadCost, int from, int to) {
         PlanSettings.Balance balance = settings.balance();

@@ -5,13 +5,13 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Moves replicas from nodes that have too much to nodes that have too little. The rule first balances the load. The
- * rule then balances the number of replicas, preferring replicas that have almost no load.
+ * Moves replicas from nodes with too much load or too many replicas to other nodes. The rule first balances the load.
+ * The rule then balances the number of replicas, preferring to move replicas that have almost no load.
  *
- * <p>Moving data is expensive, so a replica moves for its load only if the short-term and the long-term averages agree.
- * Among the helpful moves, the move with the largest benefit per byte is chosen. A move never makes the spread over
- * zones less even, and only shards whose replicas are all healthy are moved. Cycles are prevented in the same way as in
- * {@link LeaderBalance}.
+ * <p>Moving data is expensive, so a replica is moved to balance the load only if both the short-term and the long-term
+ * average show the imbalance. Among the helpful moves, the move with the largest benefit per byte is chosen. A move
+ * never makes the spread over zones less even, and only shards whose replicas are all healthy are moved. Cycles are
+ * prevented in the same way as in {@link LeaderBalance}.
  */
 final class ReplicaBalance {
 
@@ -22,8 +22,8 @@ final class ReplicaBalance {
     private static final double BASE_BYTES = 64 << 20;
 
     /**
-     * Temporarily unreachable nodes distort the means. Balancing pauses if there is more than one such node per this
-     * number of active nodes.
+     * Balancing pauses if more than one node in this many is temporarily unreachable, measured against the number of
+     * active nodes. Unreachable nodes distort the mean load and the mean number of replicas.
      */
     private static final int ABSENT_PART = 50;
 
@@ -103,9 +103,11 @@ final class ReplicaBalance {
     }
 
     /**
-     * Returns the deviation from the mean that does not trigger a move. When balancing by count, a deviation of one
-     * replica is always tolerated, and up to two replicas are tolerated when nodes have few replicas. An empty node
-     * still triggers a move.
+     * Returns how far a node may deviate from the mean without triggering a move. When the load is balanced, the result
+     * is the configured {@code difference}.
+     *
+     * <p>When the replica counts are balanced, a difference below two replicas is raised by one replica, to at most
+     * two. A deviation of one replica is thus always tolerated, but an empty node still triggers a move.
      */
     private double tolerated(double difference) {
         return byLoad ? difference : Math.max(difference, Math.min(difference + 1, 2));
@@ -124,8 +126,8 @@ final class ReplicaBalance {
     }
 
     /**
-     * Returns whether the node has just returned with its replicas. Such a node should regain its leaderships before it
-     * receives more replicas.
+     * Returns whether the node has just become reachable again and still has its replicas. The load of such a node is
+     * low because it has lost its leaderships, so it should regain those before it receives more replicas.
      */
     private boolean isReturning(int node) {
         return planning.now - nodes.state(node).livenessSinceMillis()
@@ -244,7 +246,11 @@ final class ReplicaBalance {
                 && (byLoad || !planning.loaded || sparesLoad(shard, from, to));
     }
 
-    /** Returns whether a move that balances the counts keeps the load balanced, as far as load balance is required. */
+    /**
+     * Returns whether a move that is meant to balance the replica counts leaves the nodes' loads acceptable. If
+     * spreading load is not worthwhile at the moment, only the target node is checked and must stay at or below the
+     * mean. Otherwise, both nodes must stay close to the mean.
+     */
     private boolean sparesLoad(int shard, int from, int to) {
         double cost = shards.costOn(shard, from);
         if (planning.shortage.isNowhere()) {

@@ -164,8 +164,9 @@ final class ReplicationRule {
     }
 
     /**
-     * Removes the least valuable follower. The criteria, in descending order of importance, are an unreachable node, a
-     * draining node, a zone with more replicas of the shard, and a more heavily loaded node.
+     * Removes a surplus follower of the shard. A follower on an unreachable node is chosen first, then a follower on a
+     * draining node. Further ties are broken in favor of removing from the zone with more replicas of the shard, and
+     * then from the more heavily loaded node.
      */
     private void removeOneOf(int shard, int present) {
         int worst = -1;

@@ -11,17 +11,23 @@ public enum Rule {
     ZONES(true),
     /** Moves first the leaderships and then the replicas off a draining node. */
     DRAIN(true),
-    /** Starts and ends hot-key relief for a single key that a split cannot help. */
+    /**
+     * Starts and ends hot-key relief for a key whose load a split cannot divide. Relief spreads the key's reads over
+     * the replicas and limits its writes.
+     */
     HOT_KEY(false),
     /** Splits a shard that is too hot or too large. */
     SPLIT(false),
-    /** Merges adjacent shards that have been cold for a long time or whose split does not spread any load. */
+    /**
+     * Merges adjacent shards that have been almost idle for a long time, or that run on the same nodes with the same
+     * leader and so gain nothing from being separate.
+     */
     MERGE(false),
     /** Balances the leaders across the nodes. */
     LEADER_BALANCE(false),
     /** Balances the replicas by load. */
     LOAD_BALANCE(false),
-    /** Balances the replicas by count where the load does not determine their placement. */
+    /** Balances the number of replicas per node, as far as that is possible without unbalancing the load. */
     COUNT_BALANCE(false);
 
     private final boolean repair;

@@ -23,8 +23,8 @@ public record ShardStamps(
     public static final ShardStamps NONE = new ShardStamps(NEVER, NEVER, NEVER, NEVER, NEVER);
 
     /**
-     * Returns whether at least {@code millis} have passed since the timestamp. Also returns true for a timestamp that
-     * is at least as far in the future, because such a timestamp comes from a wrong clock.
+     * Returns whether at least {@code millis} have passed since the timestamp. Also returns true if the timestamp is at
+     * least {@code millis} in the future, because such a timestamp comes from a wrong clock.
      */
     static boolean hasPassed(long stampMillis, long nowMillis, long millis) {
         return Math.abs(nowMillis - stampMillis) >= millis;

@@ -73,7 +73,8 @@ final class ShardTable {
             replicaCost[s] = costs.replica(load);
             int count = state.replicas().size();
             if (!state.relieved().isEmpty() && count > 0) {
-                // Under hot-key relief, all replicas share the cost of the reads.
+                // While one of the shard's keys is under hot-key relief, the followers serve reads too, so all replicas
+                // share the cost of the reads.
                 double spread = leadCost[s] * load.readPart();
                 replicaCost[s] += spread / count;
                 leadCost[s] -= spread;

@@ -1,18 +1,19 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Determines whether spreading load is worthwhile. Every split and every additional participating node makes the
- * batches smaller in which operations are written, sent and applied, so each operation costs more. Spreading therefore
- * pays off only if one node has run out of CPU capacity while another node has spare capacity. A node's share of the
- * operations does not indicate whether that is the case.
+ * Determines whether spreading load is worthwhile. Operations are written, sent and applied in batches. Every split and
+ * every additional node that shares the load makes these batches smaller, so each operation costs more. Spreading
+ * therefore pays off only if one node has run out of CPU capacity while another node has spare capacity. A node's share
+ * of the operations does not indicate whether that is the case.
  *
  * <p>Only the shards of a node that is short of capacity are split. While there is a shortage, whole shards may move
  * between any nodes, because other nodes may have to make room first. For example, the zone constraint may restrict a
  * shard to nodes that are already busy.
  *
- * <p>A node that does not report its utilization counts both as short of capacity and as having room, so that only its
- * share of the load matters. A node that has sent no report counts as neither. Reports are missing after a driver has
- * started, because they do not all arrive at once.
+ * <p>If a node's load report does not include its CPU utilization, the node counts both as short of capacity and as
+ * having spare capacity, so that only its share of the load matters. If no report has arrived from a node at all, the
+ * node counts as neither. That happens shortly after a placement driver has started, because the reports do not all
+ * arrive at once.
  *
  * <p>If no shard is unusually hot, the nodes' loads are uneven only because the slots are distributed unevenly.
  * Balancing then gives each node, including a new node, its fair share, and does not require a shortage.
@@ -45,9 +46,10 @@ final class Shortage {
         for (int n = 0; n < nodes.size; n++) {
             int others = open - (room[n] && nodes.active[n] ? 1 : 0);
             reason[n] = bySlots || (loads.hasReported(nodes.name(n)) && !(use[n] < scarce) && others > 0);
-            // If a node is short of capacity with no more than the mean load, the shortage has another cause, and
-            // moving load would not fix it. For nodes that do not report their utilization, the leading load is
-            // balanced within a narrow band, so any such node with a normal load justifies balancing.
+            // Decide whether this node justifies moving load. A node that is short of capacity does so only if it
+            // carries more than the mean load. Otherwise, the shortage has another cause, and moving load would not fix
+            // it. A node that does not report its utilization does so unless its load is far below the mean, because
+            // even small differences in the load of leading are balanced for such nodes.
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;
@@ -94,7 +96,8 @@ final class Shortage {
     }
 
     /**
-     * Returns whether one of the node's event loops could do the work of two loops without becoming short of capacity.
+     * Returns whether the node would still have spare capacity if its utilization doubled. That could happen if the
+     * work of two event loops had to run on one loop, as after a merge of two shards.
      */
     boolean couldDouble(int node) {
         return !(2 * use[node] >= PlanSettings.DEFAULT.balance().scarce());

@@ -8,14 +8,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The slots that a split moves to the new shard, and the methods that choose them.
  *
- * <p>A slot with more than half of the shard's load becomes a shard of its own. Otherwise, the prefix sums of the
- * slots' loads yield the cut with the most even halves. If a heavy slot near the middle makes every cut too uneven, a
- * window of consecutive slots is split off instead, and the slots on both sides of the window are not part of the new
- * shard.
+ * <p>A slot with more than half of the shard's load becomes a shard of its own. If there is no such slot, the shard is
+ * cut in two at the slot boundary that divides the load most evenly. A heavily loaded slot near the middle can make
+ * every such cut too uneven. In that case, the new shard gets a range of consecutive slots from the interior, without
+ * the slots on either side of that range.
  *
- * <p>A cut at a boundary between storage buckets is preferred to a slightly more even cut inside a bucket. Whole
- * buckets pass to the new shard without copying. The entries of a divided bucket have to be moved afterwards, on the
- * event loop that also serves requests.
+ * <p>A replica stores its slots in buckets of 256 slots. A split at a boundary between buckets is preferred to a
+ * slightly more even split inside a bucket. Whole buckets pass to the new shard without copying. The entries of a
+ * divided bucket have to be moved afterwards, on the event loop that also serves requests.
  *
  * @param childSlots the slots of the new shard
  * @param part the new shard's fraction of the load, from 0 to 1
@@ -26,7 +26,10 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     /** The number of slots in a storage bucket. Buckets start at multiples of this number. */
     static final int SLOTS_OF_BUCKET = 256;
 
-    /** The additional imbalance that is accepted for a cut at a bucket boundary, compared with the most even cut. */
+    /**
+     * The additional imbalance that is accepted in order to split at a boundary between storage buckets, compared with
+     * the most even split.
+     */
     private static final double BORDER_ALLOWANCE = 0.1;
 
     /** Returns the difference between the loads of the two parts, as a fraction of the total load. */
@@ -74,8 +77,8 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Returns the most even cut at a bucket boundary if that cut is nearly as even as {@code best}. Otherwise, returns
-     * {@code best}.
+     * Returns the most even split at a boundary between storage buckets if that split is nearly as even as
+     * {@code best}. Otherwise, returns {@code best}.
      */
     private static SplitPoint betweenBuckets(
             int[] slot, double[] before, double total, SplitPoint best, double maxImbalance) {
@@ -92,8 +95,8 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Chooses the shard's last slots so that they carry about the fraction {@code part} of the load. Returns null if no
-     * cut comes close to that fraction or if the slots' loads are unknown.
+     * Chooses a split that moves the shard's last slots, with about the fraction {@code part} of the load, to the new
+     * shard. Returns null if no such split comes close to that fraction or if the slots' loads are unknown.
      */
     static @Nullable SplitPoint tail(List<SlotRange> slots, SlotLoads loads, double part) {
         int[] slot = flatten(slots);
@@ -122,8 +125,8 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Uses two pointers to find the window of slots whose load is closest to half of the total. Returns {@code best} if
-     * no window is more even.
+     * Returns a split that moves the range of consecutive slots whose load is closest to half of the total. The range
+     * is found with two pointers. Returns {@code best} if no range gives a more even split.
      */
     private static SplitPoint window(int[] slot, double[] before, double total, SplitPoint best) {
         double distance = best.imbalance() * total;

@@ -3,12 +3,13 @@ package io.elastickv.embedded.internal.placement.plan;
 /**
  * Splits shards that are too hot or too large.
  *
- * <p>A shard is too hot if its leader's node is overloaded and moving the whole shard cannot help. That is the case if
- * the shard would overload any node, or if the other nodes have room for only a part of the shard.
- * {@link LeaderBalance} transfers whole shards first, and a shard is not split if a transfer solves the problem. A high
- * share of the load alone does not make a node overloaded. The node must also be short of capacity (see
- * {@link Shortage}). The leadership of the new shard is immediately transferred to the replica on the least loaded
- * node.
+ * <p>A shard is too hot if its leader's node is overloaded and moving the whole shard cannot help. Moving cannot help
+ * if the shard would overload any node, or if the other nodes have room for only a part of the shard's load.
+ * {@link LeaderBalance} runs first, and a shard is not split if a leadership transfer solves the problem.
+ *
+ * <p>A node is overloaded only if it has a high share of the load and is also short of CPU capacity (see
+ * {@link Shortage}). After a split, the leadership of the new shard is immediately transferred to the replica on the
+ * least loaded node.
  *
  * <p>If each node leads only a few shards, whole shards cannot be distributed evenly. In that case, once no other
  * operation is running or planned, a part of one shard is split off to even out the difference.
@@ -17,13 +18,14 @@ final class SplitRule {
 
     private static final Rule RULE = Rule.SPLIT;
     /**
-     * If half of the load difference between two nodes is at least this fraction of a shard's cost,
-     * {@link LeaderBalance} can transfer the whole shard and no split is needed.
+     * The threshold above which a leadership transfer makes a split unnecessary. To even out two nodes, half of the
+     * difference between their loads has to move. If that amount is at least this fraction of a shard's cost,
+     * {@link LeaderBalance} can transfer the whole shard instead.
      */
     private static final double LEAST_FOR_TRANSFER = 0.75;
     /**
-     * The minimum share of the total load that the leading load must have to justify a split for evenness. Under
-     * hot-key relief, the leading load can be almost zero.
+     * A shard is split to even out the load from leading shards only if that load is at least this fraction of the
+     * total load. The fraction can be almost zero when the reads of a hot key are spread over all replicas.
      */
     private static final double LEAST_LED = 0.25;
 
@@ -116,9 +118,10 @@ final class SplitRule {
     }
 
     /**
-     * Returns whether the shard must be split to relieve the node. That is the case if no other replica can take over
-     * the whole shard's leadership, and either a replica can lead half of the shard or no other node can take the whole
-     * shard.
+     * Returns whether only a split of the shard can reduce the node's load. The result is false if another replica has
+     * room to lead the whole shard. Otherwise, the result is true if another replica has room to lead half of the
+     * shard. If no replica has room even for half, the result is true unless the node's replica can move to another
+     * node.
      */
     private boolean onlySplitHelps(int shard, int node) {
         double limit = nodes.load[node] - balance.gain() * planning.meanLoad;
@@ -179,8 +182,9 @@ final class SplitRule {
     }
 
     /**
-     * Splits a part off a shard on the node with the highest leading load, and transfers that part to another replica.
-     * The part is sized to carry half of the load difference between the two nodes.
+     * Evens out the load from leading shards with a split. The method splits a shard on the node with the highest such
+     * load, and makes another of the shard's replicas the leader of the new shard. The new shard is sized to carry half
+     * of the load difference between the two nodes.
      */
     private void splitForEvenness() {
         double mean = nodes.mean(nodes.steadyLead);
@@ -213,7 +217,9 @@ final class SplitRule {
                 if (cost >= most
                         && half >= cost * LEAST_FOR_TRANSFER
                         && planning.keepsTotalLoadBalanced(shards.leadCost[shard], high, other)) {
-                    return; // The whole shard can be transferred once its cooldown has ended.
+                    // No split is needed, because the leadership of the whole shard can be transferred once its
+                    // cooldown has ended.
+                    return;
                 }
                 if (half > most
                         && cost > half

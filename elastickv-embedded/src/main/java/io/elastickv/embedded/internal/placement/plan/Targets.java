@@ -95,7 +95,10 @@ final class Targets {
                 && planning.memory.fits(shard, node, Margin.NONE);
     }
 
-    /** Returns whether a node may be given a replica in an optional move, which must leave it memory to spare. */
+    /**
+     * Returns whether the node is eligible for a replica of the shard and would still have memory to spare for new
+     * writes. Optional moves, such as those for balancing, require this spare memory.
+     */
     boolean fitsAmply(int shard, int node, long size) {
         return fits(shard, node, size) && planning.memory.fitsAmply(shard, node);
     }

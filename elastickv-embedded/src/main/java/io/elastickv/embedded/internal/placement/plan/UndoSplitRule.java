@@ -4,9 +4,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Undoes splits that do not spread any load. Adjacent shards that have had the same leader and replica nodes for a long
- * time load the same nodes as a single shard would, but with smaller batches. The shards stay separate on a busy node,
- * because they may be running on two event loops.
+ * Undoes splits that do not spread any load. If two adjacent shards have had the same leader and the same replica nodes
+ * for a long time, they put their load on the same nodes as a single shard would. They are less efficient than a single
+ * shard, because their batches are smaller. However, the rule does not merge shards on a busy node, because two shards
+ * can run on two event loops and a single shard cannot.
  *
  * <p>The rule merges one pair at a time and only moves small shards, because slots are unavailable while they move.
  */

@@ -19,15 +19,17 @@
  *       replaced if their nodes have been down for longer than the grace period. The replication factor is enforced,
  *       and the leftovers of failed operations are removed. A replica is always added before another is removed, and
  *       only while the shard has a quorum. Replicas are then spread over the zones.
- *   <li>Draining nodes transfer their leaderships, then move their replicas, and are then released.
- *   <li>A key that causes nearly all the load of a hot shard gets hot-key relief.
- *   <li>Adjacent shards that have been cold for a long time are merged.
+ *   <li>Draining nodes transfer their leaderships, then move their replicas, and are then removed from the cluster.
+ *   <li>A key that causes nearly all the load of a hot shard gets hot-key relief, which spreads the key's reads over
+ *       the replicas and limits its writes.
+ *   <li>Adjacent shards that have been cold (almost idle) for a long time are merged.
  *   <li>Leaderships move off overloaded nodes, return to their preferred nodes, and are balanced.
- *   <li>If a node is still overloaded, one of its shards is split, provided that no transfer can help or that no node
- *       can carry the shard. The same operation transfers the leadership of the new shard. If each node leads only a
- *       few shards, whole shards cannot be balanced to within 10 % of the mean. In that case, a part of one shard is
- *       split off and transferred once there is no other work.
- *   <li>Replicas are balanced by load, and then by count where the load does not determine their placement.
+ *   <li>If a node is still overloaded and moving a whole shard cannot help, one of the node's shards is split. The same
+ *       operation transfers the leadership of the new shard. A split is also used when each node leads so few shards
+ *       that whole shards cannot be balanced to within 10 % of the mean. In that case, a part of one shard is split off
+ *       and transferred once there is no other work.
+ *   <li>Replicas are moved to balance the load. The number of replicas per node is then balanced, as far as that is
+ *       possible without unbalancing the load.
  *   <li>When there is no other work, a split is undone if both halves have had the same leader and the same replica
  *       nodes for a long time.
  * </ol>
@@ -36,8 +38,8 @@
  *
  * Load is expressed as a single cost in CPU nanoseconds per second. Every replica pays for applying log entries, and
  * the leader also pays for each operation and byte. Leadership transfers and splits react to an average over a few
- * seconds. Data moves and the fine balancing of leaders also require the 30-second average to agree. Without that
- * condition, data would keep following a hot spot that moves every minute.
+ * seconds. Replicas are moved, and small imbalances between leaders are corrected, only if the 30-second average shows
+ * the imbalance too. Without that condition, data would keep following a hot spot that moves every minute.
  *
  * <p>Load is spread only if one node is short of capacity and another node has spare capacity, because spreading makes
  * batches smaller and every operation more expensive (see
@@ -49,16 +51,17 @@
  * <ul>
  *   <li>Balancing starts only when a node exceeds {@code start} times the mean, and then continues until the node
  *       reaches {@code stop} times the mean.
- *   <li>A transfer or a move must lower the higher load of its two nodes by at least {@code gain}. The operation thus
- *       lowers the sum of the squared loads by at least twice its cost times that gain. Under a constant load, there
- *       can be neither a cycle nor an endless sequence of operations.
+ *   <li>A leadership transfer or a replica move must lower the higher load of its two nodes by at least the configured
+ *       {@code gain}. The operation thus lowers the sum of the nodes' squared loads by at least twice the moved load
+ *       times that gain. The sum cannot fall forever, so under a constant load there can be neither a cycle nor an
+ *       endless sequence of operations.
  *   <li>An operation that balances a secondary measure, such as leaders or replica counts, must not raise a node's
- *       total load above {@code stop}.
+ *       total load above the level at which load balancing stops ({@code stop} times the mean).
  *   <li>Shards that cost much less than the average on their node are not moved.
  *   <li>A shard that was moved is left alone for a cooldown period.
  *   <li>Transfers have a budget per minute, which bounds the churn when the load changes faster than the planner can
  *       follow.
- *   <li>No replica moves for balancing while a node is temporarily unreachable.
+ *   <li>No replica moves for balancing while more than one node per 50 active nodes is temporarily unreachable.
  * </ul>
  *
  * <h2>Sources</h2>
