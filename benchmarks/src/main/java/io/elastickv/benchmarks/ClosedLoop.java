@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * thread starts the next operation. The loop runs until it is stopped or has started a given number of operations. An
  * operation counts toward the measurement window in which it completes. An instance can be used only once.
  *
- * <p>With a rate limit, each operation has a scheduled start time and never starts earlier. The latency of a late
- * operation is measured from its scheduled time, so a pause affects every operation that it delayed.
+ * <p>With a rate limit, each operation has a scheduled start time and never starts earlier. If an operation starts
+ * late, its latency is measured from the scheduled time. A pause of the cluster therefore shows up in the latency of
+ * every operation that the pause delayed.
  */
 final class ClosedLoop {
 
@@ -145,7 +146,10 @@ final class ClosedLoop {
     /** A chain of operations in which each operation starts after the previous one completes. */
     private final class Lane {
 
-        /** The number of pending starts. Counting them avoids recursion when operations complete immediately. */
+        /**
+         * The number of operations that are due to be started. If operations complete immediately, this counter lets a
+         * loop start the next operation, instead of a recursive call.
+         */
         private final AtomicInteger due = new AtomicInteger();
 
         void next() {

@@ -116,7 +116,8 @@ record FillRun(int count, int valueBytes) {
             System.out.printf(Locale.ROOT, "off heap: %.1f bytes per entry and replica%n", growth / entries);
             return;
         }
-        // The resident part of the heap's growth is unknown. It lies between zero and the newly committed size.
+        // Off-heap memory is the growth of resident memory minus the part of that growth that belongs to the heap. The
+        // heap's part is unknown, but lies between zero and the growth of the committed heap, so report a range.
         long least = growth - Math.max(0, after.heapCommitted() - before.heapCommitted());
         System.out.printf(
                 Locale.ROOT,

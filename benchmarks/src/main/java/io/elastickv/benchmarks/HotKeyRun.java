@@ -12,8 +12,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Sends 90% of the operations, which are mostly reads, to one key. The cluster should respond with hot-key relief
- * instead of a split.
+ * Sends 90% of the operations, which are mostly reads, to one key. Splitting the shard would not help, so the cluster
+ * should instead respond with hot-key relief, which spreads the key's reads across the replicas.
  */
 final class HotKeyRun {
 

@@ -25,7 +25,7 @@ final class HotShardRun {
     private static final double GOAL = 1.3;
     /**
      * The time allowed for JIT compilation after rebalancing. A process that becomes a leader compiles code that it has
-     * not run before, using the processors that all processes share.
+     * not run before. The compilation slows down all nodes, because the processes share the machine's processors.
      */
     private static final Duration SETTLING = Duration.ofSeconds(30);
 
@@ -61,8 +61,8 @@ final class HotShardRun {
     }
 
     /**
-     * Loads all shards so that every node compiles the leader's code paths. In production, a hot spot hits nodes that
-     * have been leaders for a long time.
+     * Sends load to all shards, so that every node JIT-compiles the code that a leader runs. This matches production,
+     * where a hot spot hits nodes that have been leaders for a long time.
      */
     private void warm(ElasticProcesses cluster) throws InterruptedException {
         ElasticLoad load = new ElasticLoad(

@@ -29,8 +29,8 @@ final class ScaleRun {
     private static final int SLOTS = 16384;
     private static final int SERVING_SECONDS = 15;
     /**
-     * The number of slots in an initial shard, which is the unit for shard sizes. The load is uniform, so a shard's
-     * load and data are proportional to its slots.
+     * The number of slots in each of the cluster's initial shards. This benchmark reports shard sizes as multiples of
+     * this number. The load is uniform, so a shard's load and data are proportional to its number of slots.
      */
     private static final double SLOTS_OF_SHARD = (double) SLOTS / SHARDS;
 

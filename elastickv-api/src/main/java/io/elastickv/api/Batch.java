@@ -128,7 +128,8 @@ public final class Batch {
     }
 
     /**
-     * Returns the fences of the grants that must be held for this batch to take effect.
+     * Returns the fencing tokens of the locks, permits and leaderships that must still be held for this batch to take
+     * effect.
      *
      * @return an unmodifiable list of fences
      */
@@ -201,11 +202,11 @@ public final class Batch {
         }
 
         /**
-         * Makes the batch take effect only if a lock, permit or leadership is still held. The check adds no cost if the
-         * fence's name has the same hash tag as the batch's keys. Otherwise, the batch is executed as a transaction
-         * across slots, which is slower.
+         * Makes the batch take effect only if a lock, permit or leadership is still held. If the name of the lock,
+         * semaphore or election has the same {@linkplain KeySlot hash tag} as the batch's keys, the check adds no cost.
+         * Otherwise, the batch is executed as a transaction across slots, which is slower.
          *
-         * @param fence the fence of the grant that must be held
+         * @param fence the fencing token of the lock, permit or leadership that must be held
          * @return this builder
          */
         public Builder require(Fence fence) {

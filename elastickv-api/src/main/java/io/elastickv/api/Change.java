@@ -37,7 +37,7 @@ public record Change<K, V>(
          * with {@code SYNCED}.
          */
         RESET,
-        /** The state that followed a {@code RESET} has been delivered completely. */
+        /** All current values of the watched keys, which are sent after a {@code RESET}, have been delivered. */
         SYNCED
     }
 }

@@ -149,10 +149,12 @@ public interface ClusterAdmin {
      * {@link ClusterView#lostMajorities} reports continues from its most up-to-date surviving replica. <b>Writes that
      * only the lost replicas had are lost permanently, even if they were acknowledged.</b>
      *
-     * <p>The alternatives are to restore a backup or to recover a lost node's data directory. Calling this method rules
-     * out the second alternative. If a lost node returns with its old data, the node is rejected as soon as it contacts
-     * a node that knows about the recovery, and must be restarted with an empty directory. However, two lost nodes that
-     * reach only each other could still serve their old data. Make sure that the lost nodes do not start with their old
+     * <p>Instead of calling this method, you can restore a backup or recover a lost node's data directory. After this
+     * method has been called, a recovered data directory cannot be used.
+     *
+     * <p>If a lost node returns with its old data, the node is rejected as soon as it contacts a node that knows that
+     * this method was called, and must be restarted with an empty directory. However, two lost nodes that reach only
+     * each other could still serve their old data. Make sure that the lost nodes do not start with their old
      * directories.
      *
      * <p>If the timeout expires after the recovery has started, the recovery continues. Call this method again to keep

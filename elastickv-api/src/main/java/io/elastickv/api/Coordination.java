@@ -21,9 +21,9 @@ import java.util.Optional;
  * Locks, semaphores and elections share one namespace, and latches have their own.
  *
  * <p>A node holds its locks, permits and leaderships under a lease, which the node renews automatically. When the node
- * is closed, they are released and the node's waiting requests are withdrawn. If the node crashes or is cut off from
- * the cluster, the same happens when the lease expires. A holder can therefore lose a lock without noticing in time;
- * use a {@link Fence} to protect against that.
+ * is closed, everything that it holds is released, and its waiting requests are withdrawn. If the node crashes or is
+ * cut off from the cluster, the same happens when the lease expires. A holder can therefore lose a lock without
+ * noticing in time; use a fencing token ({@link Fence}) to reject the writes of such a former holder.
  */
 public interface Coordination {
     /**

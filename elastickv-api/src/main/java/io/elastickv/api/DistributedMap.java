@@ -206,8 +206,9 @@ public interface DistributedMap<K, V> {
      * Atomically replaces the value of a key with the result of a function.
      *
      * <p>The function runs in this process. If another operation changes the entry in the meantime, the function runs
-     * again, so it must not have side effects. Only one of its results takes effect, and only once. After a conflict,
-     * this node's computations on the key wait in a queue instead of competing.
+     * again, so it must not have side effects. Only one of the function's results is stored, and that result is stored
+     * only once. After such a conflict, the computations that this node runs on the key are queued, so that they do not
+     * conflict with each other.
      *
      * @param key the key to update
      * @param function receives the key and the current value, which is null if there is no entry; returns the new

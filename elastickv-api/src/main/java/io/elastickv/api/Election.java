@@ -41,7 +41,7 @@ public interface Election extends AutoCloseable {
     }
 
     /**
-     * Returns the fence of this node's current leadership. As with {@link Grant#isHeld}, the leadership may end
+     * Returns the fencing token of this node's current leadership. As with {@link Grant#isHeld}, the leadership may end
      * immediately after this check.
      *
      * @return the fence, or an empty optional if this node is not the leader

@@ -25,7 +25,7 @@ import java.util.concurrent.locks.Lock;
  */
 public interface FencedLock extends Lock {
     /**
-     * Returns the fence that proves that the calling thread holds this lock.
+     * Returns the fencing token that proves that the calling thread holds this lock.
      *
      * @return the fence
      * @throws IllegalMonitorStateException if the calling thread has not acquired this lock

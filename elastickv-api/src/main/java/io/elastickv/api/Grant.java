@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface Grant extends AutoCloseable {
     /**
-     * Returns the fence with which the holder proves to other systems that it holds this grant.
+     * Returns the fencing token with which the holder proves to other systems that it holds this grant.
      *
      * @return the fence
      */

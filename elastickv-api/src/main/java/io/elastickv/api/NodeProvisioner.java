@@ -9,10 +9,11 @@ package io.elastickv.api;
  * the work and return without waiting for the work to finish. If a method throws an exception, the exception is logged
  * and the call is repeated later.
  *
- * <p>A call may also be repeated after a failover, so {@link #nodeReleased} must be idempotent. {@link #addNodes}
- * receives the number of nodes that are missing at that time, not counting nodes that are already joining. The request
- * is not repeated until {@link ScalingPolicy#cooldown()} has elapsed. Choose a cooldown in which the requested nodes
- * can start and join, or else the cluster requests those nodes again.
+ * <p>A call may also be repeated after a failover, so {@link #nodeReleased} must be idempotent.
+ *
+ * <p>{@link #addNodes} receives the number of nodes that are missing at that time, not counting nodes that are already
+ * joining. The request is not repeated until {@link ScalingPolicy#cooldown()} has elapsed. Choose a cooldown that is
+ * long enough for the requested nodes to start and join, or else the cluster requests those nodes again.
  */
 public interface NodeProvisioner {
 

@@ -47,11 +47,12 @@ public final class ReadConsistency {
     }
 
     /**
-     * Returns a level at which a read may miss recent writes. The local replica answers the read if its leader has
-     * confirmed within {@code maxStaleness} that the replica is up to date. Otherwise, the read is executed as a
-     * linearizable read.
+     * Returns a level at which a read may miss recent writes. If the shard's leader has confirmed within the last
+     * {@code maxStaleness} that the local replica is up to date, the local replica answers the read. Otherwise, the
+     * read is executed as a linearizable read.
      *
-     * @param maxStaleness how recently acknowledged a write may be and still be missed
+     * @param maxStaleness the staleness bound; a read may miss only writes that were acknowledged less than this long
+     *     ago
      * @return a level with the given bound
      * @throws IllegalArgumentException if {@code maxStaleness} is negative
      */

@@ -35,13 +35,15 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
     }
 
     /**
-     * Returns whether the node has all the data that was written to the shards assigned to it. The node could then be
-     * the only survivor among those shards' existing replicas.
+     * Returns whether the node has all the data that was written to the shards assigned to it. Those shards would then
+     * lose no data even if this node's replicas were the only ones to survive.
      *
      * <p>The result does not depend on the health of other nodes, which makes this method suitable for a readiness
-     * probe. If a node checks itself while a shard has no leader, the node keeps its previous readiness. The exceptions
-     * are a node that has stopped serving, and a node that reaches neither a founder of its cluster nor the majority of
-     * any shard. Such a node is not ready.
+     * probe. If a node checks itself while a shard has no leader, the node keeps its previous readiness.
+     *
+     * <p>A node that checks itself also reports that it is not ready in two cases in which all its requests would fail.
+     * In the first case, the node has stopped serving because of a failure. In the second case, the node can reach none
+     * of the cluster's initial members, and cannot reach a majority of the replicas of any shard.
      *
      * @return {@code true} if {@link #missing()} is empty
      */

@@ -14,13 +14,13 @@ import java.util.Objects;
  * }</pre>
  *
  * <ul>
- *   <li>If utilisation stays above {@code targetUtilisation} for {@code addAfter}, the cluster requests enough nodes to
- *       bring utilisation down to the target.
- *   <li>If fewer nodes would have been enough throughout {@code removeAfter}, the cluster drains the surplus nodes. The
- *       remaining nodes must stay at or below {@link #SLACK} times the target. This margin prevents the cluster from
- *       requesting a node that it has just removed.
- *   <li>If there are fewer than {@code minNodes} nodes, the cluster requests the missing nodes without waiting for
- *       {@code addAfter}.
+ *   <li>If utilisation stays above {@code targetUtilisation} for the duration {@code addAfter}, the cluster requests
+ *       enough nodes to bring utilisation down to the target.
+ *   <li>If fewer nodes would have been enough for the whole duration {@code removeAfter}, the cluster drains the
+ *       surplus nodes. The utilisation of the remaining nodes must not exceed {@link #SLACK} times the target
+ *       utilisation. This margin prevents the cluster from requesting a node that it has just removed.
+ *   <li>If there are fewer than {@code minNodes} nodes, the cluster requests the missing nodes without waiting for the
+ *       duration {@code addAfter}.
  *   <li>The cluster makes no decisions based on load while a node is joining, draining or unreachable, or during the
  *       {@code cooldown} after a change. However, if a drain would leave too few nodes, the cluster requests a
  *       replacement.

@@ -114,10 +114,11 @@ public interface Transaction {
     }
 
     /**
-     * Makes the commit depend on a lock, permit or leadership. If the fence's grant is not held when the transaction
-     * commits, nothing is written and {@link KeyValueStore#transact} throws {@link InvalidRequestException}.
+     * Makes the commit depend on a lock, permit or leadership. If the lock, permit or leadership is not held when the
+     * transaction commits, nothing is written and {@link KeyValueStore#transact} throws
+     * {@link InvalidRequestException}.
      *
-     * @param fence the fence of the grant that must be held
+     * @param fence the fencing token of the lock, permit or leadership that must be held
      */
     void require(Fence fence);
 }

@@ -11,7 +11,7 @@ import java.util.Optional;
  * Bytes)} to update the key only if the value has not been written since.
  *
  * @param value the value
- * @param version the modification index of the last write of the value
+ * @param version a number that identifies the last write of the value and increases with every such write
  * @param expiresAt the time at which the key expires, or empty if the key does not expire
  */
 public record VersionedValue(Bytes value, long version, Optional<Instant> expiresAt) {}

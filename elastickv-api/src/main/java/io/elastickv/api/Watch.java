@@ -25,9 +25,12 @@ import java.util.function.Consumer;
  *
  * <p>Unless {@link #from} or {@link #withState} is used, a subscriber starts at the time of its subscription.
  * {@code listen} and {@code subscribe} then block until the watch is registered in the cluster, and every later write
- * is delivered. If the cluster is not available within the request timeout, for example because it has not formed yet,
- * the methods return normally. The subscriber then starts as if {@link #withState} had been used, and receives the
- * state as soon as the cluster is available. Further subscriptions during the same outage return without waiting.
+ * is delivered.
+ *
+ * <p>If the cluster is not available within the request timeout, for example because it has not formed yet,
+ * {@code listen} and {@code subscribe} return normally. The subscriber then starts as if {@link #withState} had been
+ * used, and receives the current values of the watched keys as soon as the cluster is available. Further subscriptions
+ * during the same outage return without waiting.
  *
  * <p>A subscriber is called on the node's callback executor, with one event at a time. A slow subscriber never delays
  * writers. A subscription survives outages of any length. It fails only if the node is closed or fails, if a key or

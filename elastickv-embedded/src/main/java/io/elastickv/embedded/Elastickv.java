@@ -534,7 +534,8 @@ public final class Elastickv {
      *
      * <p>A replica writes a checkpoint when its log has grown by at least {@code minimumBytes} and by at least the size
      * of its last checkpoint. A replica also writes a checkpoint when the log that all replicas of the node share is
-     * larger than {@code logLimitBytes} and the replica prevents the oldest part from being deleted.
+     * larger than {@code logLimitBytes} and the oldest part of that log cannot be deleted because this replica still
+     * needs it.
      *
      * @param minimumBytes the minimum growth of a replica's log between checkpoints, in bytes; the default is 16 MiB
      * @param logLimitBytes the size of the node's log, in bytes, above which even idle replicas write checkpoints; the

@@ -45,8 +45,8 @@ final class NetworkSettings {
         boolean storageless = directory == null;
         PeerAddress address = address(storageless);
         if (directory != null) {
-            // An existing member may restart at a new address with its old lists, so its address is not checked against
-            // them.
+            // A node that is already a member may restart at a new address without updating its seeds and join
+            // settings. The address of such a node is therefore not checked against those settings.
             SettingChecks.members(NodeDirectory.hasCluster(directory) ? null : address, seeds, join);
         }
         List<PeerAddress> contacts = storageless

@@ -24,8 +24,8 @@ import javax.net.ssl.SSLContext;
  * }</pre>
  *
  * <p>Another node's certificate must be trusted and within its validity period. Unless {@link #requireName} is used,
- * the certificate must also name that node's host, or have the same subject and names as this node's certificate. The
- * second rule lets the whole cluster share one certificate.
+ * the certificate must also meet one of two conditions: it names the other node's host, or it has the same subject and
+ * names as this node's own certificate. The second condition lets the whole cluster share one certificate.
  *
  * <p>The factory methods read their files immediately. If the files change later, new connections use the new contents.
  * Instances are immutable and thread-safe.

@@ -20,7 +20,7 @@
  *   <li>The errors {@code CLUSTERDOWN} and {@code TRYAGAIN} mean that the command had no effect. The error {@code ERR
  *       outcome unknown} means that the command may or may not have taken effect.
  *   <li>{@code WAIT} returns immediately, because an acknowledged write is already on a majority of its replicas. The
- *       reply is the size of that majority without the leader.
+ *       reply is the number of replicas in that majority, not counting the leader.
  *   <li>{@code OBJECT ENCODING} and {@code OBJECT REFCOUNT} return the result that Redis would give if the value had
  *       just been set. {@code OBJECT IDLETIME} returns 0.
  *   <li>{@code CLIENT SETINFO}, {@code CLIENT NO-TOUCH}, {@code CLUSTER MYSHARDID} and the fields {@code lib-name} and

@@ -121,7 +121,8 @@ final class DemoCluster implements AutoCloseable {
                 if (failed != null) {
                     throw new StartException(failed, e);
                 }
-                // A node that failed before the listener was subscribed throws immediately and will never become ready.
+                // If the wait ended before its timeout, the node failed before the failure listener was subscribed.
+                // Such a node will never become ready, so do not keep waiting.
                 if (System.nanoTime() - startNanos < READY_TIMEOUT.toNanos()) {
                     throw new StartException(rootMessage(e), e);
                 }
@@ -144,7 +145,8 @@ final class DemoCluster implements AutoCloseable {
     @Override
     public void close() {
         resources.close();
-        // Once this lock is held, any node that was starting has been closed, and no further node will start.
+        // Acquiring this lock waits for a node that is still starting. Afterwards, that node has been closed, and no
+        // further node will start.
         synchronized (this) {
             temporaryFiles.close();
         }

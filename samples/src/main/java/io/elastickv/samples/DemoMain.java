@@ -62,7 +62,7 @@ public final class DemoMain implements Callable<Integer> {
             Runtime.getRuntime().addShutdownHook(new Thread(() -> closeInTime(cluster), "elastickv-demo-shutdown"));
             List<String> redis = cluster.start(nodes);
             if (stopping) {
-                return ExitCode.FAILED; // The signal determines the exit code.
+                return ExitCode.FAILED; // Ignored, because the signal that is stopping the JVM sets the exit code.
             }
             System.out.println("ready redis=" + String.join(",", redis));
             System.out.flush();

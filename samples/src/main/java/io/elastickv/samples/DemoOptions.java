@@ -232,7 +232,8 @@ final class DemoOptions {
 
     @Nullable
     String password() {
-        // A picocli default value would expand a placeholder in the variable, which could remove the password.
+        // Read the environment variable directly instead of declaring it as a picocli default value. Picocli would
+        // expand any ${...} text inside the password, which could leave the adapter without a password.
         return password != null ? password : System.getenv("ELASTICKV_PASSWORD");
     }
 

@@ -26,9 +26,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Creates hot spots and shows how the cluster resolves them. The first load has a Zipf distribution over the slots of
- * one shard. The second load concentrates a large share on a single slot. Each load runs first with automation off and
- * then with automation on. The demo prints a table and writes an HTML report.
+ * Creates hot spots and shows how the cluster resolves them. The demo runs two workloads. The first workload has a Zipf
+ * distribution over the slots of one shard. The second workload sends a large share of its operations to a single slot.
+ * Each workload runs first with automatic rebalancing off and then with automatic rebalancing on. The demo prints a
+ * table and writes an HTML report.
  */
 @Command(
         name = "hotspot",
@@ -44,8 +45,9 @@ public final class HotSpotDemo implements Callable<Integer> {
     private static final int KEYS_OF_ONE_SLOT = 2_000;
     private static final double EXPONENT = 0.99;
     /**
-     * The share of the second load that goes to one slot. A slot cannot be split, so this share equals the mean load of
-     * five nodes: a node that serves only this slot is exactly as busy as the others.
+     * The share of the operations that the demo's second workload sends to a single slot. A slot cannot be split
+     * between nodes, so the load of five nodes can be balanced only if this share is at most one fifth. At exactly one
+     * fifth, a node that serves only this slot is as busy as the other nodes.
      */
     private static final double PART_OF_ONE_SLOT = 0.2;
 

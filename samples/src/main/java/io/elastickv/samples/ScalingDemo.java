@@ -144,7 +144,7 @@ public final class ScalingDemo implements Callable<Integer> {
         pacer.start();
         try {
             wantedRate.set(rate);
-            // Wait until the load caused by writing the keys has faded.
+            // Wait until the initial writing of the keys has stopped affecting the cluster's load averages.
             for (int second = 0; second < WARM_SECONDS; second++) {
                 recorder.second(storm, storm.counts());
             }

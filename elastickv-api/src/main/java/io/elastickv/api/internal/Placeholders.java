@@ -8,13 +8,17 @@ import java.util.regex.Pattern;
  * Detects configuration placeholders that were not replaced by a value. Spring, Kubernetes and other tools keep the
  * literal text when a variable is undefined, and that text would be an easily guessed secret.
  *
- * <p>A generated password can contain text such as <code>${x}</code> by chance. Such text counts as a placeholder only
- * if its name starts like a word, or if the rest of the value has no special characters.
+ * <p>A generated password can contain text such as <code>${x}</code> by chance. To avoid rejecting such a password,
+ * text in placeholder syntax counts as a placeholder in only two cases: the name inside it looks like an ordinary word,
+ * or the rest of the value has no unusual special characters.
  */
 public final class Placeholders {
     private static final String NAME = "[A-Za-z_][\\w.-]*";
 
-    /** Human-chosen passwords often start with a dollar sign, so {@code $NAME} must look like a typical variable. */
+    /**
+     * Matches the variable name in forms such as {@code $NAME}. Human-chosen passwords often start with a dollar sign,
+     * so only typical variable names match: upper-case names that contain an underscore or end in SECRET or PASSWORD.
+     */
     private static final String VARIABLE = "([A-Z][A-Z0-9]*(_[A-Z0-9]+)+|[A-Z]*(SECRET|PASSWORD))";
 
     private static final Pattern PLACEHOLDER = Pattern.compile(String.join(
@@ -36,7 +40,10 @@ public final class Placeholders {
 
     private static final Pattern WORD = Pattern.compile("\\W+([A-Z][A-Z_]{4}|[A-Za-z][a-z._-]{4})");
 
-    /** The closing brace is the remainder of a nested placeholder. */
+    /**
+     * Matches text without unusual special characters. A closing brace is allowed, because removing a nested
+     * placeholder from a value leaves its outer closing brace behind.
+     */
     private static final Pattern PLAIN_TEXT = Pattern.compile("[\\w\\s.:/@+=}-]*");
 
     private Placeholders() {}

@@ -5,7 +5,9 @@ import io.elastickv.api.Codec;
 import java.util.function.Function;
 
 /**
- * A codec for a binary format. The codec rejects values that it could not read back and warns about hash tags in keys.
+ * A codec for a binary format. The codec decodes each value that it has encoded, and rejects the value if decoding
+ * fails. The codec also logs a warning if braces in encoded keys accidentally act as a hash tag and put the keys into
+ * one slot.
  */
 final class BinaryCodec<T> implements Codec<T> {
     private final String typeName;
@@ -34,7 +36,10 @@ final class BinaryCodec<T> implements Codec<T> {
         return encoded;
     }
 
-    /** Does not read the key back, because entries that are stored under an unreadable key must stay reachable. */
+    /**
+     * Encodes a key without checking that the key can be decoded. Entries may already be stored under such a key, and
+     * rejecting the key would make those entries unreachable.
+     */
     @Override
     public Bytes encodeKey(T key) {
         byte[] bytes = writer.apply(key);

@@ -26,7 +26,9 @@ final class HashTagWarning {
     }
 
     /**
-     * Warns if the hash tag of a JSON key leaves out more than punctuation. The tag of a flat object is the whole key.
+     * Logs a warning if a JSON key has content other than punctuation outside its hash tag. The hash tag is the text
+     * between the first opening brace and the next closing brace, and it alone determines the key's slot. A JSON object
+     * without nested objects causes no warning, because its hash tag covers all its content.
      */
     void checkJson(byte[] key) {
         int open = indexOf(key, '{', 0);
@@ -42,7 +44,10 @@ final class HashTagWarning {
         }
     }
 
-    /** Warns if several different keys have the same hash tag. A binary key may contain braces by harmless chance. */
+    /**
+     * Logs a warning if several different binary keys have the same hash tag. A single key with a hash tag causes no
+     * warning, because binary data can contain braces by chance, which is harmless.
+     */
     void checkBinary(byte[] key) {
         int open = indexOf(key, '{', 0);
         int close = indexOf(key, '}', open + 1);
@@ -73,7 +78,9 @@ final class HashTagWarning {
         }
     }
 
-    /** Returns the length of the array if the character does not occur. */
+    /**
+     * Returns the first index of {@code wanted} at or after {@code from}, or the length of the array if there is none.
+     */
     private static int indexOf(byte[] bytes, char wanted, int from) {
         for (int i = from; i < bytes.length; i++) {
             if (bytes[i] == wanted) {

@@ -41,7 +41,10 @@ import org.jspecify.annotations.Nullable;
  * purpose, with {@code transient} or a Jackson annotation, are left out. Thread-safe.
  */
 final class JsonClasses {
-    /** Annotations with which the application takes over the representation of a property. */
+    /**
+     * Annotations with which the application omits a property or controls its JSON form. A property that has one of
+     * these annotations is not compared after the round trip through JSON.
+     */
     private static final List<Class<? extends Annotation>> EXCLUDING = List.of(
             JsonIgnore.class,
             JsonIgnoreProperties.class,
@@ -185,7 +188,10 @@ final class JsonClasses {
         return annotations.stream().anyMatch(element::hasAnnotation);
     }
 
-    /** Returns the same text for a field, its getter and its setter. */
+    /**
+     * Returns a member's name in lower case and without a get, set or is prefix, so that a field, its getter and its
+     * setter yield the same text.
+     */
     private static String stem(String member) {
         return member.replaceFirst("^(get|set|is)(?=\\p{Lu})", "").toLowerCase(Locale.ROOT);
     }

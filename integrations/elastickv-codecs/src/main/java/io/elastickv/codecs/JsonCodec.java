@@ -13,8 +13,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /**
- * A JSON codec that verifies its own output. Jackson writes many objects that it cannot read, or that it reads as
- * something else. The application should learn about such an object before the object is stored.
+ * A JSON codec that reads its own output back and compares the result with the original object. Jackson can write many
+ * objects that it then fails to read, or reads with different contents. This check rejects such an object before the
+ * object is stored.
  */
 final class JsonCodec<T> implements Codec<T> {
     private final String typeName;
@@ -36,8 +37,8 @@ final class JsonCodec<T> implements Codec<T> {
         byte[] json = write(value);
         T copy = readBack(json);
         if (RoundTrip.difference(classes, value, copy).isPresent()) {
-            // Writing the value called its getters, which may have filled lazily computed fields. The copy needs the
-            // same.
+            // The difference may be a lazily computed field, which a getter filled in when Jackson wrote the original.
+            // Write the copy too, so that its getters fill in the same fields, and compare again.
             write(copy);
             RoundTrip.difference(classes, value, copy).ifPresent(difference -> {
                 throw new IllegalArgumentException("Cannot store this " + typeName + " as JSON: " + difference);
@@ -47,7 +48,8 @@ final class JsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Accepts a key that is read back inexactly, because entries that are stored under that key must stay reachable.
+     * Encodes a key. The key must be readable, but unlike a value, it may differ from the original after being read
+     * back. Entries may already be stored under such a key, and rejecting the key would make those entries unreachable.
      */
     @Override
     public Bytes encodeKey(T key) {
@@ -92,7 +94,10 @@ final class JsonCodec<T> implements Codec<T> {
         }
     }
 
-    /** Quotes only those messages of Jackson that describe types or limits, because others may contain values. */
+    /**
+     * Creates the exception for an object that cannot be stored. The message quotes Jackson's message only if that
+     * message describes a type or a limit, because Jackson's other messages may contain the application's data.
+     */
     private IllegalArgumentException rejected(String problem, IOException cause) {
         String reason = "See the cause for details.";
         if (cause instanceof InvalidDefinitionException invalid) {

@@ -51,7 +51,10 @@ final class RoundTrip {
 
     private final JsonClasses classes;
     private final Deque<Pair> pending = new ArrayDeque<>();
-    /** The copies that were already compared. Only object ids and back references lead to a copy twice. */
+    /**
+     * The deserialized objects that have already been compared. The comparison can reach the same object twice only if
+     * the JSON uses Jackson's object IDs or back references.
+     */
     private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
 
     private RoundTrip(JsonClasses classes) {
@@ -81,7 +84,8 @@ final class RoundTrip {
             return null;
         }
         if (original == null || copy == null) {
-            // Jackson reads null as an empty Optional, an empty reference or a null node, which loses nothing.
+            // Jackson may read a null back as an empty Optional, an empty AtomicReference or a NullNode. No data is
+            // lost in these cases, so they do not count as differences.
             boolean empty = copy instanceof JsonNode
                     || (copy instanceof AtomicReference<?> reference && reference.get() == null)
                     || (copy != null && copy.getClass().getName().startsWith("java.util.Optional"));
@@ -137,7 +141,10 @@ final class RoundTrip {
         return null;
     }
 
-    /** Jackson writes only the elements of a class such as {@code Page extends ArrayList}, and drops its own fields. */
+    /**
+     * Compares the fields that a subclass of a JDK collection or map declares, as in {@code Page extends ArrayList}.
+     * Jackson writes only the elements of such a class, so the values of those fields can be lost.
+     */
     private @Nullable String compareContainer(Pair pair, Object original, Object copy, @Nullable String problem) {
         if (problem != null || classes.of(original.getClass()).states().isEmpty()) {
             return problem;
@@ -158,8 +165,9 @@ final class RoundTrip {
         if (!copy.getClass().isInstance(original) || !visited.add(copy)) {
             return null;
         }
-        // A field that is neither a property nor relevant to equals is taken to be a cache.
-        // Without such a field, equals is not called, because a generated equals overflows the stack on a cycle.
+        // Some fields may not be JSON properties. If equals still reports that the two objects are equal, those fields
+        // are assumed to hold cached results and are not compared. If all fields are properties, do not call equals,
+        // because a generated equals method overflows the stack on a cyclic object graph.
         boolean equal =
                 shape.overridesEquals() && !shape.states().stream().allMatch(State::property) && original.equals(copy);
         return compareFields(pair, original, copy, equal);
@@ -185,8 +193,9 @@ final class RoundTrip {
     }
 
     /**
-     * Returns the value of a field as the application sees it. A getter may replace null with a default or sort a list,
-     * which loses nothing unless {@code equals} notices the difference.
+     * Returns the value of a field of the original object, for comparison with the copy. Jackson writes the result of
+     * the field's getter, which may replace null with a default or sort a list. Such a change loses no data unless
+     * {@code equals} notices the difference, so in these two cases this method returns the getter's result.
      */
     private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
             throws ReflectiveOperationException {
@@ -215,7 +224,10 @@ final class RoundTrip {
         return elements.containsAll(list);
     }
 
-    /** Returns whether a copy of another class can stand in for the original. */
+    /**
+     * Returns whether the deserialized copy is an acceptable replacement for the original, although their classes
+     * differ.
+     */
     private boolean isSubstitute(Pair pair, Object original, Object copy) {
         if (copy.getClass().isInstance(original)) {
             boolean addsState = classes.of(original.getClass()).states().size()
@@ -233,7 +245,8 @@ final class RoundTrip {
         if (original instanceof Calendar a && copy instanceof Calendar b) {
             return a.getTimeInMillis() == b.getTimeInMillis();
         }
-        // URL.equals resolves host names, and StringBuilder and AtomicLong have no equals.
+        // Compare these types by their text. URL.equals would resolve host names, and StringBuilder and AtomicLong do
+        // not override equals.
         if (original instanceof URL
                 || original instanceof CharSequence
                 || (original instanceof Number && !shape.overridesEquals())) {
@@ -279,7 +292,8 @@ final class RoundTrip {
         try {
             return classes.mapper().writeValueAsString(element);
         } catch (JsonProcessingException e) {
-            // A map key may have a key serializer but no serializer.
+            // The element may be a map key that Jackson can write only as a key and not as a JSON value. Sort such an
+            // element by its string form.
             return String.valueOf(element);
         }
     }
@@ -290,7 +304,10 @@ final class RoundTrip {
         }
     }
 
-    /** Most fields and elements of a large value are strings and numbers, which need no place in the queue. */
+    /**
+     * Returns whether both objects are equal strings or equal numbers. Most fields and elements of a large value are of
+     * these types, and this check avoids queueing them for a full comparison.
+     */
     private static boolean isSamePlainValue(@Nullable Object original, @Nullable Object copy) {
         return (original instanceof String || original instanceof Number) && original.equals(copy);
     }

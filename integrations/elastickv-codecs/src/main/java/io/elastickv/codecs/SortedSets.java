@@ -39,7 +39,8 @@ final class SortedSets extends BeanSerializerModifier {
     public JsonSerializer<?> modifyCollectionSerializer(
             SerializationConfig config, CollectionType type, BeanDescription description, JsonSerializer<?> usual) {
         if (type.isTypeOrSubTypeOf(EnumSet.class)) {
-            // The EnumSet serializer does not accept a sorted list, and equal sets must produce equal JSON.
+            // An EnumSet must be sorted like any other set, so that equal sets produce equal JSON. Jackson's EnumSet
+            // serializer does not accept a sorted list, so use the general collection serializer.
             return new Sorting(new CollectionSerializer(type.getContentType(), false, null, null), null);
         }
         boolean plain = usual instanceof CollectionSerializer || usual instanceof StringCollectionSerializer;
@@ -47,8 +48,9 @@ final class SortedSets extends BeanSerializerModifier {
     }
 
     /**
-     * The JSON of the set elements that one write has sorted so far. Without this cache, each level of nested sets
-     * would double the work, because an element is written once for sorting and once for the output.
+     * Caches the JSON text of set elements while one value is being serialized. Each element is serialized twice: once
+     * to obtain the text to sort by, and once for the output. Without this cache, each level of nested sets would
+     * therefore double the work.
      */
     private record Texts(IdentityHashMap<@Nullable BeanProperty, Map<Object, String>> byProperty) {}
 
@@ -119,7 +121,8 @@ final class SortedSets extends BeanSerializerModifier {
                 throws IOException {
             var text = new StringWriter();
             try (JsonGenerator alone = JSON.createGenerator(text).setCodec(out.getCodec())) {
-                // A provider remembers which objects with ids it has written, so the trial needs a provider of its own.
+                // This text is used only for sorting, so write it with a separate provider. A provider remembers the
+                // objects with IDs that it has written, and would write only their IDs in the real output.
                 var fresh = out.getCodec() instanceof ObjectMapper mapper
                         ? mapper.getSerializerProviderInstance()
                         : provider;
@@ -132,7 +135,8 @@ final class SortedSets extends BeanSerializerModifier {
         @Override
         public void serializeWithType(Set<?> set, JsonGenerator out, SerializerProvider provider, TypeSerializer types)
                 throws IOException {
-            // The JSON includes the class of the set, so a sorted list cannot replace the set.
+            // Write the set unsorted. The JSON includes the set's class name here, so a sorted list cannot be written
+            // in place of the set.
             usual.serializeWithType(set, out, provider, types);
         }
     }

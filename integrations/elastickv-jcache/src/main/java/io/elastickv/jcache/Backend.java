@@ -16,7 +16,7 @@ final class Backend<K, V> {
     private final @Nullable CacheWriter<K, V> writer;
     private final boolean readThrough;
 
-    @SuppressWarnings("unchecked") // A writer only consumes keys and values.
+    @SuppressWarnings("unchecked") // The cast is safe, because the writer only consumes keys and values.
     Backend(CompleteConfiguration<K, V> settings) {
         var loaders = settings.getCacheLoaderFactory();
         var writers = settings.getCacheWriterFactory();

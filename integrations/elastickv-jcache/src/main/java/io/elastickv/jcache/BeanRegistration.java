@@ -29,7 +29,8 @@ final class BeanRegistration {
             }
             registered = shown;
         } catch (JMException e) {
-            // Two nodes in one JVM use the same bean name. The cache of the second node then works without a bean.
+            // Registration fails if two nodes in one JVM open the same cache, because both use the same MBean name. The
+            // cache of the second node then works without an MBean.
             LOG.warn("Cannot register or unregister the MBean {}. The cache continues to work.", name, e);
         }
     }

@@ -114,8 +114,9 @@ record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Opera
         removeAll(page);
     }
     /**
-     * Passes the items to the cache writer and then applies them to the cache. A writer that fails leaves the unwritten
-     * items in the collection, and only the other items are applied.
+     * Passes the items to the application's cache writer and then applies the items to the cache. If the writer fails,
+     * JCache requires it to leave the unwritten items in the collection that it received. In that case, only the items
+     * that were written are applied to the cache.
      */
     private <T> void writeThrough(
             List<T> items, BiConsumer<CacheWriter<K, V>, Collection<T>> write, Consumer<T> apply) {

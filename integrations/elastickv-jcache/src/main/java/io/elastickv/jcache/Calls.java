@@ -10,8 +10,9 @@ import org.slf4j.LoggerFactory;
 /** Helper methods that report failures in the way that JCache prescribes. */
 final class Calls {
     /**
-     * The longest time to wait for other users of a key. The time exceeds the 10-second lock lease, so a waiter
-     * outlasts the lock of a dead node.
+     * The maximum time to wait for other operations on the same key. If a node dies while it holds the key's lock, the
+     * lock is released when its 10-second lock lease expires. This timeout is longer, so a waiting operation still gets
+     * the lock.
      */
     static final long PATIENCE_SECONDS = 30;
 

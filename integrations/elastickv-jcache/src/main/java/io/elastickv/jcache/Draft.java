@@ -65,8 +65,8 @@ final class Draft<K, V> implements MutableEntry<K, V> {
 
     @Override
     public void remove() {
-        // If one entry processor creates an entry and removes it again, the entry never existed, so the cache writer is
-        // not called.
+        // If an entry processor creates an entry and then removes it, the two changes cancel each other out. The entry
+        // was never stored, so the cache writer is not asked to delete it.
         boolean undone = intent == Intent.SET && !mayBeInBackend;
         intent = undone ? Intent.NONE : Intent.REMOVE;
         mayBeInBackend = !undone;

@@ -84,8 +84,10 @@ final class EntryStore<K, V> {
      * Writes an entry if it still has the given version, and returns whether the entry was written.
      *
      * @param life the time to live, or null to keep the current expiry
-     * @param load the load that must not have been cancelled, or null for none
-     * @param cancelsLoads whether the value comes from the application and so supersedes all loads in progress
+     * @param load the cache load that this write belongs to, or null; if the load has been cancelled, nothing is
+     *     written
+     * @param cancelsLoads whether to cancel all loads of the key that are in progress; true if the value comes from the
+     *     application and not from the cache loader
      */
     boolean write(
             Bytes key, long version, Bytes stored, @Nullable Duration life, @Nullable Load load, boolean cancelsLoads) {
@@ -99,9 +101,12 @@ final class EntryStore<K, V> {
     }
 
     /**
-     * Removes an entry if it still has the given version, and cancels the loads of the key. Version 0 stands for an
-     * absent entry. The batch writes a removal note and deletes the note again. Only watches see the note, and they use
-     * it to distinguish a removal from a clear.
+     * Removes an entry if it still has the given version, and cancels the key's cache loads that are in progress.
+     * Version 0 stands for an absent entry.
+     *
+     * <p>Listeners must receive an event for a removed entry but not for a cleared cache, and a watch reports both as a
+     * plain deletion. This method therefore overwrites the entry with a note that gives the reason for the removal, and
+     * deletes the entry in the same atomic batch. Only watches see the note.
      */
     boolean remove(Bytes key, long version, EventType reason) {
         Bytes at = map.storeKey(key);
@@ -113,7 +118,9 @@ final class EntryStore<K, V> {
     }
 
     /**
-     * Drops entries without an event if a full node has refused new values that the cache writer has already stored.
+     * Removes outdated entries from the cache if {@code failure} shows that the node was overloaded, for example
+     * because its memory is full. The cache writer has already stored the new values, but the cache could not, so the
+     * cached values are out of date. Listeners receive no event for these removals.
      */
     void discardIfRefused(Collection<Bytes> stale, CacheException failure) {
         try {

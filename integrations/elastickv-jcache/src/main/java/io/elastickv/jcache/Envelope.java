@@ -7,9 +7,10 @@ import javax.cache.CacheException;
 import javax.cache.event.EventType;
 
 /**
- * A stored value with a header. The header holds the facts that listeners need and that a watch does not report.
+ * A cache value together with the header that is stored in front of it. Cache listeners are notified through a watch on
+ * the cache's map. A watch reports neither the JCache event type nor the writer of a value, so the header records both.
  *
- * @param type the kind of write
+ * @param type the JCache event type of the write
  * @param origin identifies the open cache instance that wrote the value
  * @param value the encoded value, which is empty for a removal
  */

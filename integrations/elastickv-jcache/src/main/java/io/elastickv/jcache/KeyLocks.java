@@ -18,9 +18,10 @@ import java.util.function.Function;
 import javax.cache.CacheException;
 
 /**
- * Serializes the writers of a key. The locks are local to one open cache, or cluster-wide if the cache uses
- * write-through. The locks determine the order in which cache writers and synchronous listeners are called. Atomicity
- * does not depend on the locks.
+ * Provides a lock for each cache key, so that the writes to a key run one at a time. If the cache uses write-through,
+ * the locks are cluster-wide. Otherwise, they are local to one open cache instance. The locks only ensure that the
+ * cache writer and synchronous listeners are called in the order of the writes. Each cache operation would be atomic
+ * even without the locks.
  */
 final class KeyLocks {
     private record Shared(Lock lock, int users) {}

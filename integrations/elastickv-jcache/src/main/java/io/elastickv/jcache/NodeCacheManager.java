@@ -148,7 +148,8 @@ final class NodeCacheManager implements CacheManager {
     }
 
     DistributedMap<Bytes, Bytes> mapOf(String name) {
-        // A URI cannot contain a vertical bar, so two different caches never get the same map name.
+        // The vertical bar is a safe separator because a URI cannot contain one. Two different caches therefore never
+        // get the same map name.
         return node.map("jcache|" + uri + "|" + name, Codecs.bytes(), Codecs.bytes());
     }
 

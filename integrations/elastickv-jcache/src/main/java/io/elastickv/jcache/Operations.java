@@ -113,7 +113,10 @@ final class Operations<K, V> {
         }
     }
 
-    /** Stores a value from a bulk load unless the load was cancelled. {@code load} is null for an unrequested key. */
+    /**
+     * Stores one of the values that the cache loader returned for a bulk load, unless the load of that key was
+     * cancelled. {@code load} is null if the loader returned a key that was not requested.
+     */
     void storeLoaded(Bytes key, V value, boolean replace, @Nullable Load load) {
         long startNanos = System.nanoTime();
         Bytes encoded = store.encodeValue(value);
@@ -130,7 +133,10 @@ final class Operations<K, V> {
         }
     }
 
-    /** Applies a draft to the cache writer and the cache. Returns false if the operation must run again. */
+    /**
+     * Passes the change in {@code draft} to the cache writer and stores the change in the cache. Returns false if a
+     * concurrent write interfered and the operation must run again.
+     */
     private boolean finish(
             Bytes key,
             @Nullable Versioned<Bytes> found,
@@ -147,12 +153,13 @@ final class Operations<K, V> {
             load.checkRegistered();
         }
         if (mode == Mode.BULK || !writeThrough(draft)) {
-            // A cancelled load returns its value without caching it. Retrying could repeat the load without end.
+            // If the loaded value was not stored and the key is still absent, the load was cancelled. The operation
+            // then returns the value without caching it. A retry could be cancelled too, and so might never finish.
             return commit(key, found, intent, value, load, startNanos)
                     || (intent == Intent.LOAD && !store.contains(draft.getKey()));
         }
-        // The cache writer has the change, so the cache must follow. Only an expiry or a clear can bypass the key's
-        // lock.
+        // The cache writer has already stored the change, so retry until the cache has the change too. This thread
+        // holds the key's lock, so a conflict can only come from the entry expiring or the cache being cleared.
         try {
             for (int attempt = 0;
                     !commit(key, attempt == 0 ? found : store.read(key), intent, value, null, startNanos);

@@ -25,16 +25,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prevents a slow load from storing a value that another node has invalidated in the meantime (ADR 0037).
+ * Prevents a slow call to the cache loader from storing a value that another node has invalidated in the meantime (ADR
+ * 0037).
  *
- * <p>A load writes a marker with a random token before it calls the loader, and stores the loaded value only if the
- * token is still there. Every other write or removal of the entry deletes the marker. Concurrent loads of a key share
- * the token, so they do not cancel each other. One of those loads owns the marker and deletes it at the end.
+ * <p>Before a load calls the cache loader, the load writes a marker, which is a separate key that holds a random token.
+ * The load stores the loaded value only if the marker still holds that token. Every other write or removal of the cache
+ * entry deletes the marker and thereby cancels the load.
+ *
+ * <p>Concurrent loads of a key share the token, so they do not cancel each other. One of those loads owns the marker
+ * and deletes the marker when it finishes.
  */
 final class PendingLoads {
     private static final Logger LOG = LoggerFactory.getLogger(PendingLoads.class);
 
-    /** The expiry removes the markers of crashed nodes. A load that takes longer is not cached. */
+    /**
+     * The options for writing the marker of a load in progress. A marker expires after one hour, so a node that crashes
+     * during a load does not leave the marker behind forever. If a load takes longer than that, its value is not
+     * cached.
+     */
     private static final PutOptions MARKER = PutOptions.defaults().expireAfter(Duration.ofHours(1));
 
     private static final long NOT_OWNER = 0;
@@ -46,12 +54,16 @@ final class PendingLoads {
     PendingLoads(ElastickvNode node, DistributedMap<Bytes, Bytes> entries) {
         this.store = node.store();
         this.entries = entries;
-        // The name of the cache's map may already have the maximum length.
+        // Name the map of markers after a digest of the cache's map name. Adding a prefix to the name itself could
+        // exceed the maximum length of a map name.
         UUID digest = UUID.nameUUIDFromBytes(entries.name().getBytes(UTF_8));
         this.markers = node.map("jcache.loads|" + digest, Codecs.utf8(), Codecs.bytes());
     }
 
-    /** Returns the store key of an entry's marker. The marker is in the same slot as the entry. */
+    /**
+     * Returns the store key of the marker that exists while the given cache entry is being loaded. The marker is in the
+     * same slot as the entry, so one atomic batch can change both.
+     */
     Bytes markerOf(Bytes key) {
         return markers.storeKey(SlotTags.companionOf(entries.storeKey(key)));
     }
@@ -62,8 +74,12 @@ final class PendingLoads {
     }
 
     /**
-     * Registers a load. A load that {@code replaces} an entry takes over the marker, so that an earlier load, which may
-     * have read older data, does not delete the marker when it ends.
+     * Registers a load of a key by writing the key's marker, or by sharing the marker of a load that is already in
+     * progress.
+     *
+     * <p>If {@code replaces} is true, the load is meant to overwrite an existing entry, and it becomes the owner of a
+     * shared marker. Otherwise, an earlier load, which may have read older data, would delete the marker when it ends
+     * and thereby cancel this load.
      */
     Load begin(Bytes key, boolean replaces) {
         Bytes marker = markerOf(key);
@@ -86,7 +102,8 @@ final class PendingLoads {
                 }
             }
         } catch (OverloadedException e) {
-            // A full node must still serve reads and entry processors that remove. An empty token matches no marker.
+            // A node whose memory is full rejects the marker, but reads and entry processors that remove entries must
+            // still work. Continue with an empty token, which matches no marker, so the loaded value is not cached.
             return new Load(marker, Bytes.empty(), NOT_OWNER, e);
         } catch (ElastickvException e) {
             throw new CacheException(e);
@@ -107,7 +124,7 @@ final class PendingLoads {
             this.refusal = refusal;
         }
 
-        /** Throws if the store refused to write the marker. */
+        /** Throws if the store rejected this load's marker because the node was overloaded. */
         void checkRegistered() {
             if (refusal != null) {
                 throw new CacheException(refusal);
@@ -127,7 +144,8 @@ final class PendingLoads {
             }
             batch.require(marker, Condition.valueIs(token));
             if (ownedVersion != NOT_OWNER) {
-                // A batch has no conditional delete, but a put that has already expired has the same effect.
+                // Delete the marker only if this load still owns it. A batch has no conditional delete, so use a
+                // conditional put with an expiry in the past, which has the same effect.
                 batch.put(
                         marker,
                         token,

@@ -17,19 +17,22 @@ import java.util.UUID;
 import javax.cache.CacheException;
 
 /**
- * Implements Java serialization for caches that have no codecs. Stored bytes are read without a filter of their own, so
- * the JVM-wide serial filter applies.
+ * Implements Java serialization for caches that have no codecs. This class sets no deserialization filter when it reads
+ * stored bytes, so the JVM-wide serial filter applies.
  */
 record SerialCodec<T>(Class<T> type, ClassLoader loader) implements Codec<T> {
     @Override
     public Bytes encode(T value) {
         Bytes bytes = encodeKey(value);
         try (var in = open(bytes)) {
-            // These bytes come from this process, and the node that reads the entry may have a different filter.
+            // Disable the serial filter for this trial deserialization. That is safe because this process has just
+            // written the bytes. The local filter is also irrelevant, because the node that later reads the entry may
+            // have a different filter.
             in.setObjectInputFilter(info -> ObjectInputFilter.Status.ALLOWED);
             in.readObject();
         } catch (ClassNotFoundException e) {
-            // The manager's class loader does not see the class, but the class loader of a reading manager may.
+            // Accept the value anyway. This cache manager's class loader cannot find the class, but the cache manager
+            // that later reads the entry may use a class loader that can.
             return bytes;
         } catch (IOException e) {
             throw new CacheException(
@@ -87,8 +90,9 @@ record SerialCodec<T>(Class<T> type, ClassLoader loader) implements Codec<T> {
     }
 
     /**
-     * Writes equal strings, longs, integers and UUIDs as one shared object. Equal keys then have equal bytes, whether a
-     * key holds the same instance twice or two equal instances.
+     * An object stream that writes equal strings, longs, integers and UUIDs as if they were the same instance. Java
+     * serialization writes a repeated instance as a back reference. Without this class, a key that holds the same
+     * instance twice would therefore have different bytes from an equal key that holds two equal instances.
      */
     private static final class SharingStrings extends ObjectOutputStream {
         private final Map<Object, Object> seen = new HashMap<>();

@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers events to one listener. A synchronous listener receives the writes of its own cache instance on the writing
- * thread. All other events come from a watch.
+ * Delivers cache events to one listener. If the listener is synchronous, the writes made through its own cache instance
+ * are delivered directly on the writing thread. All other events come from a watch on the cache's map.
  */
 final class Subscription<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
@@ -47,17 +47,20 @@ final class Subscription<K, V> {
     private final Gate gate = new Gate();
     private final CompletableFuture<Boolean> synced = new CompletableFuture<>();
 
-    // A watch does not report old values, so this class keeps the values if the listener requires them. Only the watch
-    // callback uses these two fields.
+    // A watch does not report old values. If the listener requires old values, this map therefore remembers the latest
+    // value of each key. Only the watch callback uses this field and the next one.
     private final Map<Bytes, Bytes> known = new HashMap<>();
     private boolean resetting;
 
-    /** True until the first state is complete, if the listener was registered while the cluster was unavailable. */
+    /**
+     * Whether the listener was registered while the cluster was unavailable and the watch has not yet finished
+     * delivering the cache's initial contents.
+     */
     private volatile boolean startsLate;
 
     private volatile Watch.@Nullable Registration registration;
 
-    @SuppressWarnings("unchecked") // A listener only consumes keys and values.
+    @SuppressWarnings("unchecked") // The cast is safe, because the listener only consumes keys and values.
     Subscription(Cache<K, V> cache, EntryStore<K, V> store, CacheEntryListenerConfiguration<K, V> settings) {
         this.cache = cache;
         this.store = store;
@@ -160,7 +163,8 @@ final class Subscription<K, V> {
                     synced.complete(true);
                 }
                 case PUT -> written(requireNonNull(change.key()), requireNonNull(change.value()));
-                // A removal was already delivered through its removal note, and a clear causes no events.
+                // A deletion needs no event. If the entry was removed, the watch has already delivered a PUT that
+                // describes the removal (see EntryStore.remove). If the cache was cleared, JCache requires no events.
                 case DELETE -> known.remove(change.key());
                 case EXPIRE -> {
                     Bytes old = known.remove(change.key());
@@ -181,7 +185,9 @@ final class Subscription<K, V> {
         boolean gone = type == EventType.REMOVED || type == EventType.EXPIRED;
         Bytes old = needsOld && !gone ? known.put(key, stored) : known.remove(key);
         boolean told = synchronous && envelope.origin() == store.origin && type != EventType.EXPIRED;
-        // This cache's first writes can overtake a late registration, and then arrive as part of the state.
+        // After a reset, the watch delivers the cache's current contents, which are normally not events. The exception
+        // is a listener that was registered while the cluster was unavailable. This cache instance may then write
+        // entries before the watch starts. Those writes arrive as part of the contents and must still be delivered.
         boolean isEvent = !resetting || (startsLate && envelope.origin() == store.origin);
         if (isEvent && !told) {
             deliver(type, key, gone ? old : stored, type == EventType.CREATED ? null : old);

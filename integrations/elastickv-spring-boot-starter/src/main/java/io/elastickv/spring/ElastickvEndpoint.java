@@ -29,8 +29,8 @@ class ElastickvEndpoint {
             List<OperationInfo> operations) {}
 
     /**
-     * The longest wait of {@code may-stop}. It leaves 10 seconds of Kubernetes' default 30-second grace period for the
-     * shutdown.
+     * The maximum time that a request to the {@code may-stop} endpoint waits. Kubernetes gives a pod 30 seconds to stop
+     * by default, so this limit leaves 10 seconds for the shutdown itself.
      */
     private static final Duration STOP_PATIENCE = Duration.ofSeconds(20);
 
@@ -56,8 +56,8 @@ class ElastickvEndpoint {
     }
 
     /**
-     * Serves {@code may-stop}. The request waits until the cluster can continue without this node, because Kubernetes
-     * calls a preStop hook only once.
+     * Serves the {@code may-stop} endpoint, which a Kubernetes preStop hook calls. Kubernetes calls the hook only once,
+     * so the request waits until the cluster can continue without this node, or until the time limit is reached.
      */
     @ReadOperation
     WebEndpointResponse<List<String>> probe(@Selector String question) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Determines the liveness, readiness and health of the local node, and whether the node may stop. Thread-safe. */
 final class NodeProbes {
 
-    /** Half of the default timeout of a Kubernetes probe. */
+    /** The timeout of a readiness check, which is half of the default timeout of a Kubernetes probe. */
     private static final Duration TIMEOUT = Duration.ofMillis(500);
 
     /** The name of a Spring Boot health status, with the details that explain the status. */
@@ -38,8 +38,9 @@ final class NodeProbes {
     }
 
     /**
-     * Returns whether the node should receive traffic. After the node has caught up once, only its own failure makes it
-     * unready. Otherwise, an outage of one shard would take all instances out of service.
+     * Returns whether the node should receive traffic. Once the node has caught up with its shards, it stays ready
+     * unless the node itself fails. If readiness continued to depend on the shards, an outage of one shard would take
+     * all application instances out of service.
      */
     boolean isReady() {
         return !hasFailed() && (caughtUp || readiness().isReady());

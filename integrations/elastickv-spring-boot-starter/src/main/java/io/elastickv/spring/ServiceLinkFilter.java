@@ -19,13 +19,15 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
- * Keeps Kubernetes service links out of the {@code elastickv.*} properties.
+ * Prevents Kubernetes service links from being bound to the {@code elastickv.*} properties. Service links are the
+ * environment variables that Kubernetes defines for each Service in a pod's namespace.
  *
- * <p>Kubernetes defines environment variables for each Service in a pod's namespace. A Service named {@code elastickv}
- * yields {@code ELASTICKV_PORT=tcp://10.0.0.1:7801}, which Spring takes for {@code elastickv.port}. A Service named
- * {@code elastickv-seeds} yields variables that Spring takes for elements of {@code elastickv.seeds}. Such a variable
- * is never a valid value. When a property fails to bind, this handler therefore binds it again without the service
- * links. The environment itself stays unchanged, because the application may use the variables.
+ * <p>For a Service named {@code elastickv}, Kubernetes defines {@code ELASTICKV_PORT=tcp://10.0.0.1:7801}, which Spring
+ * mistakes for the property {@code elastickv.port}. For a Service named {@code elastickv-seeds}, Kubernetes defines
+ * variables that Spring mistakes for elements of {@code elastickv.seeds}.
+ *
+ * <p>A service link is never a valid property value, so binding fails. This handler then binds the property again while
+ * ignoring the service links. The environment itself stays unchanged, because the application may use the variables.
  */
 final class ServiceLinkFilter extends AbstractBindHandler {
     private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("elastickv");
@@ -48,8 +50,8 @@ final class ServiceLinkFilter extends AbstractBindHandler {
         if (!PREFIX.isAncestorOf(name)) {
             return super.onFailure(name, target, context, error);
         }
-        // A placeholder may refer to a link on purpose, as in ${ELASTICKV_SERVICE_HOST}, so only the URL is hidden
-        // there.
+        // Hide all service links from the property lookup. A placeholder such as ${ELASTICKV_SERVICE_HOST} may refer to
+        // a service link on purpose, so hide only the *_PORT variables that contain a URL from placeholders.
         Binder withoutLinks = new Binder(
                 ConfigurationPropertySources.from(sourcesWithout(ServiceLinkFilter::isLink)),
                 new PropertySourcesPlaceholdersResolver(sourcesWithout(ServiceLinkFilter::isPortUrl)));

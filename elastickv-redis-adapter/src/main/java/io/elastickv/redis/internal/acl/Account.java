@@ -21,8 +21,9 @@ public final class Account {
     }
 
     /**
-     * Replaces the rules and returns true, unless the new rules must lock out existing connections. That is the case if
-     * the user is switched off, or if a user without a password gets one.
+     * Replaces the user's rules and returns true. If the new rules switch the user off, or give a password to a user
+     * that had none, the user's existing connections must lose their access. In those two cases, this method keeps the
+     * old rules and returns false.
      */
     boolean update(User next) {
         boolean stays = next.on() && (next.noPassword() || !user.noPassword());

@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 
 /**
  * Parses the rules of a user from left to right, as Redis's {@code ACL SETUSER} does. Error messages give the position
- * of a rule but never its text. Any word could be a password whose leading {@code >} is missing, or the second half of
- * a password that contains a space.
+ * of an invalid rule but never its text, because the text could be a password. For example, the leading {@code >} of a
+ * password rule may be missing, or a space may have split a password into two words.
  */
 public final class Rules {
 
@@ -120,8 +120,8 @@ public final class Rules {
             case "reset" ->
                 words("off resetpass resetkeys resetchannels nocommands").forEach(this::apply);
             case "sanitize-payload", "skip-sanitize-payload", "clearselectors" -> {
-                // ACL files written for Redis contain these rules. They have no effect, because the adapter supports
-                // neither RESTORE nor selectors.
+                // Accept these rules because ACL files written for Redis contain them. The rules have no effect,
+                // because the adapter supports neither the RESTORE command nor ACL selectors.
             }
             default -> throw new IllegalArgumentException("unknown rule (a password begins with > and has no spaces)");
         }

@@ -62,7 +62,8 @@ public final class Users {
             users.putAll(AclFile.read(file, fixed.keySet()));
         }
         if (users.values().stream().noneMatch(User::on)) {
-            // Without an enabled user, for example after loading an empty file, no client could load a corrected file.
+            // Reject a configuration in which no user is enabled, such as an empty ACL file. No client could then
+            // authenticate, not even to load a corrected file.
             throw new IllegalArgumentException(
                     (file == null ? "" : "aclFile = " + file + ": ") + "no user is on, so no client could connect");
         }

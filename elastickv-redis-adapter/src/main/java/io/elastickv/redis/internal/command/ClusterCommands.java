@@ -16,9 +16,10 @@ final class ClusterCommands {
     private static final int BUS_PORT_DISTANCE = 10_000;
 
     /**
-     * The library name of Lettuce, the only client that fails when it is configured to read from replicas and a master
-     * has none. Lettuce identifies nodes by ID, so {@code CLUSTER NODES} can list a node again as a replica under a
-     * second ID. Other clients identify nodes by address and must not receive these duplicates.
+     * The library name that the Lettuce client reports. Lettuce is the only client that fails if it is configured to
+     * read from replicas and a master has no replica. For Lettuce, {@code CLUSTER NODES} therefore lists nodes a second
+     * time, as replicas with a different ID. This works because Lettuce identifies nodes by ID. Other clients identify
+     * nodes by address and must not receive the duplicate entries.
      */
     private static final String LETTUCE = "lettuce";
 

@@ -377,8 +377,9 @@ public final class CommandSpec {
     }
 
     /**
-     * Defines a command whose behavior depends on earlier commands of its connection. {@code value} is called when the
-     * command arrives. The handler that it returns runs after the earlier commands on the same keys have completed.
+     * Defines a command whose behavior depends on earlier commands of its connection. The function {@code value} is
+     * called as soon as the command arrives, and returns the command's handler. The handler runs later, after the
+     * earlier commands on the same keys have completed.
      */
     CommandSpec onArrival(Function<Call, Handler> value) {
         arrival = value;

@@ -147,7 +147,8 @@ final class ExpiryCommands {
             call.reply(retry.untilDone(call.store(), key, () -> ifAnyAndEarlier(call.store(), key, expiry)));
             return;
         }
-        // GT implies XX, because no time is later than the expiry of a key that never expires.
+        // The option GT (only if the new expiry is later) already implies XX (only if the key has an expiry), because a
+        // key without an expiry counts as expiring infinitely late.
         ExpiryCondition condition = nx
                 ? ExpiryCondition.IF_NONE
                 : gt
@@ -173,8 +174,9 @@ final class ExpiryCommands {
     }
 
     /**
-     * Implements the options {@code XX LT}, for which the store has no condition. Reads the key's expiry, then changes
-     * the expiry if the key has not changed in between.
+     * Implements the combined options {@code XX LT}, which change the expiry only if the key has an expiry and the new
+     * expiry is earlier. The store has no such condition. This method therefore reads the key's expiry first, and then
+     * changes the expiry only if the key has not changed since that read.
      */
     private CompletableFuture<Optional<Reply>> ifAnyAndEarlier(AsyncKeyValueStore store, Bytes key, Expiry expiry) {
         return store.metadata(key).thenCompose(found -> {

@@ -158,7 +158,7 @@ final class Hints {
             try {
                 return Math.multiplyExact(Long.parseLong(size.group(1)), factor);
             } catch (ArithmeticException | NumberFormatException tooLarge) {
-                // The exception below also covers this case.
+                // The size is too large. Fall through to the exception below.
             }
         }
         throw new IllegalArgumentException("argument must be a memory value");

@@ -17,9 +17,9 @@ public final class Multi {
     private static final Set<String> NEVER_QUEUED = Set.of("multi", "exec", "discard", "watch", "quit", "reset");
 
     /**
-     * The memory limit for queued commands and watched keys. A small command occupies several times its size on the
-     * wire, so the limit allows about 200,000 small commands. The writes of a transaction form one batch of the store,
-     * which is limited to half of this size.
+     * The memory limit for the queued commands and watched keys of a transaction. The limit allows about 200,000 small
+     * commands, because a small command takes several times more space in memory than on the network. The writes of a
+     * transaction must also fit into one batch of the store, whose size limit is half of this value.
      */
     static final long MAX_BYTES = 2L * Limits.MAX_BATCH_BYTES;
 

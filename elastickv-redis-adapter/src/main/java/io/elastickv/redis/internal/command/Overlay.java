@@ -31,13 +31,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A transaction's view of its keys, which layers the transaction's writes over the data read from the store.
- * {@link #batch()} returns a batch that commits the writes if none of the keys that the commands read has changed. When
- * a command needs data that has not been read yet, the command fails and the missing data is recorded in
- * {@link #neededReads()}. Not thread-safe.
+ * {@link #batch()} returns a batch that commits the writes, provided that none of the keys that the commands read has
+ * changed. Not thread-safe.
  *
- * <p>The current time is fixed for the whole transaction. The adapter's clock may be wrong, so the overlay uses the
- * store's time whenever it can be derived from a key that has an expiry. The store always decides whether a key written
- * with an absolute expiry time has already expired.
+ * <p>When a command needs data that has not been read from the store yet, the command fails and the missing data is
+ * recorded in {@link #neededReads()}. The transaction then reads that data and runs its commands again.
+ *
+ * <p>All commands of a transaction see the same current time. The adapter's clock may differ from the store's clock, so
+ * the overlay prefers the store's time. That time is available only if the transaction has read a key with an expiry:
+ * it equals the key's expiry time minus the key's remaining time to live. When a key is written with an absolute expiry
+ * time, the store and not the overlay finally decides whether that time has already passed.
  */
 final class Overlay {
 
@@ -72,8 +75,9 @@ final class Overlay {
     private final Map<Bytes, Optional<Entry>> written = new LinkedHashMap<>();
 
     /**
-     * Maps the absolute expiry times reported to commands back to the relative expiries that they stand for. A relative
-     * expiry starts at the commit, whose time is not known yet.
+     * The relative expiries (times to live) that this transaction has set, by the absolute time that was reported for
+     * them. A time to live starts at the commit, whose time is not known yet, so a command that reads the key receives
+     * an estimated absolute time. If the command copies that time to another key, this map restores the time to live.
      */
     private final Map<Long, Expiry> relativeExpiries = new HashMap<>();
 
@@ -93,8 +97,8 @@ final class Overlay {
     }
 
     /**
-     * Returns the data that commands needed but that had not been read. Unless the result is empty, all replies of this
-     * run are invalid.
+     * Returns the data that commands needed but that had not been read from the store. If the result is not empty, the
+     * commands' replies are invalid, and the commands must run again after the data has been read.
      */
     Snapshot.NeededReads neededReads() {
         return neededReads;
@@ -172,7 +176,8 @@ final class Overlay {
         }
         long time = at.instant().toEpochMilli();
         if (!snapshot.has(key) && !snapshot.canDeriveTime()) {
-            neededReads.info(key); // The key's previous expiry may reveal the store's time.
+            // Read the key, because the store's time can be derived from the key's stored expiry.
+            neededReads.info(key);
             throw notReadYet();
         }
         return snapshot.isInFuture(time) || time > now();
@@ -250,8 +255,9 @@ final class Overlay {
     }
 
     /**
-     * Converts an entry to a {@code VersionedValue}. A relative expiry is reported as an absolute time that
-     * {@link #original} can convert back, so the store's time is not needed.
+     * Converts an entry to a {@code VersionedValue}, which can only hold an absolute expiry time. If the entry has a
+     * relative expiry (a time to live), the result contains an estimated absolute time. The estimate does not have to
+     * use the store's clock, because {@link #original} converts it back to the time to live before it is written.
      */
     private VersionedValue versioned(Entry entry) {
         Optional<Instant> expiresAt;
@@ -266,8 +272,9 @@ final class Overlay {
     }
 
     /**
-     * Restores the relative expiry behind an absolute time that a command copied from another key. Other expiries are
-     * returned unchanged.
+     * Returns the relative expiry (time to live) for which {@link #versioned} reported the given absolute time. This
+     * conversion is needed when a command copies an expiry from one key to another. Any other expiry is returned
+     * unchanged.
      */
     private Expiry original(Expiry expiry) {
         return expiry instanceof Expiry.At at

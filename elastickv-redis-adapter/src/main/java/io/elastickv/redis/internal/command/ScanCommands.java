@@ -27,7 +27,8 @@ final class ScanCommands {
     private static final int DEFAULT_COUNT = 10;
 
     /**
-     * The number of pages that one {@code SCAN} may read, plus one page for each full page that {@code COUNT} requests.
+     * The base limit on the number of store pages that one {@code SCAN} command reads. The limit grows by one page for
+     * every {@link #PAGE} keys that the {@code COUNT} option requests.
      */
     private static final int MIN_PAGES = 64;
 
@@ -131,9 +132,9 @@ final class ScanCommands {
     }
 
     /**
-     * Reads pages until {@code count} keys have been examined, and collects the matching keys. A page of the store ends
-     * at a shard boundary. Reading several pages lets one {@code SCAN} return a few keys that are spread over many
-     * shards, as Redis clients expect.
+     * Reads pages from the store until {@code count} keys have been examined, and collects the matching keys. A page
+     * never spans more than one shard. Redis clients expect a single {@code SCAN} to return all keys of a small
+     * database, which requires several pages if the keys are spread over many shards.
      */
     private CompletableFuture<ScanCursor> pages(
             AsyncKeyValueStore store,
@@ -180,7 +181,7 @@ final class ScanCommands {
         if (value.abs().bitLength() > Long.SIZE) {
             throw new CommandException("ERR invalid cursor");
         }
-        // The store's cursors fit in a signed long, so no keys follow a larger cursor.
+        // Every cursor of the store fits in a signed long. A larger cursor is therefore past the end of the scan.
         return value.signum() < 0 || value.bitLength() >= Long.SIZE
                 ? Optional.empty()
                 : Optional.of(new ScanCursor(value.longValueExact()));

@@ -65,7 +65,8 @@ final class ServerCommands {
             return;
         }
         Duration timeout = server.timeout().compareTo(COUNT_TIMEOUT) < 0 ? server.timeout() : COUNT_TIMEOUT;
-        // Counting the keys fails without a quorum. The other sections are especially useful then, so reply anyway.
+        // Counting the keys fails if a shard has no quorum. The other INFO sections are especially useful during such
+        // an outage, so reply without the key count.
         call.reply(
                 call.store().withTimeout(timeout).size().exceptionally(failure -> -1L),
                 keys -> Reply.verbatim(info.text(sections, keys)));
@@ -79,9 +80,10 @@ final class ServerCommands {
     }
 
     /**
-     * Implements {@code WAIT} without waiting. A write is on a majority of its shard's replicas before it is
-     * acknowledged, and all earlier commands have completed before this command runs. The reply is the guaranteed
-     * number of copies in the shard with the fewest replicas. As in Redis, the leader's copy is not counted.
+     * Implements {@code WAIT}, which never has to wait here. All earlier commands of the connection have completed
+     * before this command runs, and every completed write is already on a majority of its shard's replicas. The reply
+     * is the size of that majority for the shard with the fewest replicas. As in Redis, the leader's own copy is not
+     * counted.
      */
     private void await(Call call) {
         call.integer(1); // As in Redis, any integer is accepted.

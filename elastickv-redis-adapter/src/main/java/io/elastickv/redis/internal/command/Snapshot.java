@@ -99,7 +99,10 @@ final class Snapshot {
         return keys.getOrDefault(key, Optional.empty());
     }
 
-    /** Returns the store's time at the read, if the time could be derived from a key that has an expiry. */
+    /**
+     * Returns the time of the store's clock when the data was read, or an empty result if that time is unknown. The
+     * time is computed from a key that has an expiry, as the expiry time minus the remaining time to live.
+     */
     synchronized OptionalLong nowMillis() {
         return nowMillis;
     }
@@ -110,8 +113,8 @@ final class Snapshot {
     }
 
     /**
-     * Returns whether a time was certainly in the future at the read. This is the case if a key that expires at or
-     * before that time still existed.
+     * Returns whether the given time is known to have been in the future when the data was read. A key that existed at
+     * the read had not expired yet, so the key's expiry time and all later times were still in the future.
      */
     synchronized boolean isInFuture(long millis) {
         return millis >= firstExpiryMillis;
@@ -126,8 +129,8 @@ final class Snapshot {
      * Reads the requested data from the store and adds it to this object.
      *
      * @param atOnce whether to read all keys in one consistent read, even though that fetches all their values
-     * @return a future of false if the key needed to determine the store's time has been removed or has lost its
-     *     expiry, and otherwise of true
+     * @return a future that normally completes with true. The result is false if the store's time was requested but
+     *     could not be determined, because the key whose expiry would reveal that time was deleted or lost its expiry.
      */
     CompletableFuture<Boolean> read(AsyncKeyValueStore store, NeededReads neededReads, boolean atOnce) {
         Set<Bytes> whole = new LinkedHashSet<>(neededReads.values);

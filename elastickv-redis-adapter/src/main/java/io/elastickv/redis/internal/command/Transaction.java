@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 public final class Transaction implements Handler {
 
     /**
-     * The limit on the total size of all value writes in one run. Most of the work is copying, which takes at most
-     * about a second at this limit.
+     * The limit on the total size of the values that the commands write in one execution of the transaction. Most of
+     * the work consists of copying those values, which takes at most about a second at this limit.
      */
     private static final long MAX_WRITTEN_BYTES = 1L << 30;
 
@@ -37,14 +37,20 @@ public final class Transaction implements Handler {
     private final Server server;
     private final Retry retry;
     private final Bytes[] keys;
-    /** The replies of the commands without keys. Each run adds the other replies to a copy of this array. */
+    /**
+     * The replies of the commands that have no keys and therefore run only once. The commands with keys may run several
+     * times, and each execution adds their replies to a copy of this array.
+     */
     private final Reply[] replies;
 
-    /** The duration of each command in the latest run. */
+    /** The duration of each command in its latest execution, in nanoseconds. */
     private final long[] nanos;
 
     private final boolean writes;
-    /** The data that earlier runs have shown the commands to need. Runs never overlap, so no lock is required. */
+    /**
+     * The data that the commands needed from the store in earlier executions of this transaction. Executions never
+     * overlap, so no lock is required.
+     */
     private final Snapshot.NeededReads neededReads = new Snapshot.NeededReads();
 
     /**
@@ -94,15 +100,16 @@ public final class Transaction implements Handler {
         if (keys.length == 0) {
             return CompletableFuture.completedFuture(Reply.array(replies));
         }
-        // Try without reading first. SET, SETEX and MSET need no existing data, so they never conflict.
+        // First run the commands without reading anything from the store. Commands such as SET, SETEX and MSET need no
+        // existing data, so a transaction that contains only such commands commits directly and never conflicts.
         Snapshot nothing = new Snapshot();
         Overlay blind = new Overlay(nothing, server.clock().millis(), Multi.MAX_BYTES);
         Reply reply = run(blind);
         watches.keys().forEach(neededReads::info);
         neededReads.add(blind.neededReads());
         if (reply == null && neededReads.isEmpty()) {
-            // The transaction is too large to run on the event loop. Force a read, because the run after a read happens
-            // on another thread.
+            // The transaction is too large to run on the event loop. Request a read that is otherwise unnecessary,
+            // because the commands then run again on the thread that completes the read.
             neededReads.info(keys[0]);
         }
         if (reply != null && neededReads.isEmpty()) {

@@ -116,7 +116,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 received = all;
                 before.release();
             } else {
-                // Otherwise, the buffer would keep growing until a read happens to end at a command boundary.
+                // Discard the bytes that have been parsed. Otherwise, the buffer would keep growing until a network
+                // read happens to end exactly at the end of a command.
                 all.discardSomeReadBytes();
             }
             all.writeBytes(in);
@@ -174,7 +175,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
 
     private void endAfterReplies(CommandPipeline commands) {
         if (!disconnected && !commands.closing() && held == null && (received == null || !commands.full())) {
-            releaseReceived(); // The remaining bytes are at most an incomplete command.
+            releaseReceived(); // Any unparsed bytes are part of a command that can never be completed.
             commands.closeAfterReplies();
         }
     }
@@ -252,9 +253,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     }
 
     /**
-     * Schedules a check that disconnects the client if it reads no replies within the read timeout. Many clients send
-     * all their commands before they read. If the replies exceed the buffer limit, the client and the adapter would
-     * otherwise wait for each other forever.
+     * Schedules a check that disconnects the client if the client reads no replies within the read timeout. The check
+     * resolves a deadlock. The adapter stops reading commands when the unread replies exceed the buffer limit, but many
+     * clients do not read any reply until they have sent all their commands.
      */
     private void scheduleStallCheck(CommandPipeline commands) {
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
@@ -290,9 +291,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     }
 
     /**
-     * Returns a progress marker that changes when the client reads, although possibly only after several hundred
-     * kilobytes. The marker consists of the number of writability changes, the pending bytes and the bytes sent of the
-     * first pending message.
+     * Returns a value that changes when the client reads replies, so that two results can be compared to detect a
+     * stalled client. The value may change only after the client has read several hundred kilobytes. It consists of the
+     * number of writability changes, the number of unsent bytes, and the number of bytes already sent from the first
+     * pending message.
      */
     private List<Long> sent(Channel channel) {
         ChannelOutboundBuffer out = channel.unsafe().outboundBuffer();

@@ -77,7 +77,9 @@ final class CommandPipeline {
     private final AtomicReference<@Nullable PendingCall> ended = new AtomicReference<>();
     private @Nullable PendingCall barrier;
     private int unfinished;
-    /** The memory occupied by incomplete requests and by replies that have not been written yet. */
+    /**
+     * The memory, in bytes, occupied by commands that have not completed and by replies that have not been written yet.
+     */
     private long heldBytes;
     /** The estimated size of a reply, based on recent replies. */
     private long expectedReplyBytes = 1024;
@@ -111,9 +113,9 @@ final class CommandPipeline {
     }
 
     /**
-     * Returns whether the connection should stop reading commands for now. Completed commands whose replies are waiting
-     * for the client count only toward the byte limit and not toward the call limit, because many clients send all
-     * their commands before they read.
+     * Returns whether the connection should stop reading commands for now. There is a limit on the number of commands
+     * in flight and a limit on buffered bytes. A completed command whose reply the client has not read yet counts only
+     * toward the byte limit, because many clients send all their commands before they read any reply.
      */
     boolean full() {
         return unfinished >= maxCalls
@@ -208,8 +210,8 @@ final class CommandPipeline {
         try {
             handler = spec.handler(call);
         } catch (CommandException error) {
-            // Among these errors, Redis counts only CROSSSLOT as a rejected call, because it detects that error before
-            // execution.
+            // Redis's command statistics count CROSSSLOT as a rejected call, because Redis detects that error before it
+            // executes the command. The other errors that can occur here count as failed calls.
             call.refused = Failures.CROSS_SLOT.equals(error.getMessage());
             throw error;
         }
@@ -306,7 +308,10 @@ final class CommandPipeline {
         }
     }
 
-    /** Returns the next call of the same command that waits only for {@code call}, or null if there is none. */
+    /**
+     * Returns the call that could be merged with {@code call}, or null if there is none. That call must be of the same
+     * Redis command, must be the only call that waits for {@code call}, and must wait for no other call.
+     */
     private static @Nullable PendingCall follower(PendingCall call, CommandSpec spec) {
         List<PendingCall> dependants = call.dependants;
         if (dependants == null || dependants.size() != 1) {

@@ -16,9 +16,9 @@ final class HeapRecords extends ChannelDuplexHandler {
     private static final int MAX_SURPLUS_RECORDS = 16;
 
     /**
-     * The number of short records written since the channel became unwritable. The adapter stops writing replies in
-     * that state, but TLS continues to answer messages such as key update requests. These answers must not accumulate
-     * without limit.
+     * The number of short TLS records written since the channel became unwritable. The adapter stops writing replies in
+     * that state, but the TLS layer continues to answer protocol messages such as key update requests. The records are
+     * counted so that a client that never reads cannot make them accumulate without limit.
      */
     private int surplus;
 

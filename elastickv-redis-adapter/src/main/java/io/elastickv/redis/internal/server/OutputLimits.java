@@ -4,8 +4,8 @@ import io.netty.channel.Channel;
 import io.netty.channel.WriteBufferWaterMark;
 
 /**
- * Limits the output that is buffered for a client. Unauthenticated clients have very low limits, because opening many
- * unauthenticated connections requires no credentials.
+ * Limits the output that is buffered for a client. The limits for unauthenticated clients are very low, because anyone
+ * who can reach the port can open many unauthenticated connections.
  */
 final class OutputLimits {
 
@@ -14,8 +14,8 @@ final class OutputLimits {
 
     private static final WriteBufferWaterMark USER = new WriteBufferWaterMark(256 * 1024, 1024 * 1024);
     /**
-     * These marks are very low because Netty counts only the written bytes, while each short reply may occupy a whole
-     * buffer.
+     * The write buffer water marks for an unauthenticated client. They are very low because Netty counts only the bytes
+     * of each reply, although even a short reply may occupy a whole buffer.
      */
     private static final WriteBufferWaterMark UNAUTHENTICATED = new WriteBufferWaterMark(128, 256);
 

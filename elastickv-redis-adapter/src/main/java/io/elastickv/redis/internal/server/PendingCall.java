@@ -78,7 +78,10 @@ final class PendingCall extends Call {
         return requestBytes;
     }
 
-    /** Charges this call for memory that the connection held before, namely the queued commands of a transaction. */
+    /**
+     * Adds {@code bytes} to the memory that is accounted to this call. An {@code EXEC} call uses this method to account
+     * for the commands that its transaction has queued.
+     */
     void hold(long bytes) {
         requestBytes += bytes;
     }

@@ -185,7 +185,8 @@ public final class RedisServer implements Server, AutoCloseable {
             return;
         }
         if (node.cluster().attribute(node.name(), addressAttribute()).equals(Optional.of(advertised()))) {
-            // Otherwise, the other nodes would continue to direct clients to this adapter.
+            // Withdraw this adapter's published address, so that the other nodes stop directing clients to this
+            // adapter.
             node.cluster().setAttribute(addressAttribute(), "");
         }
         shortLivedThreads.call(() -> {

@@ -36,7 +36,10 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
 
     /** The content type of a TLS handshake record (RFC 8446, section 5.1). No Redis command starts with this byte. */
     private static final byte HANDSHAKE_RECORD = 22;
-    /** The time allowed for sending close_notify, so that a killed client cannot stay connected by not reading. */
+    /**
+     * The time allowed for sending the TLS close_notify alert when the connection is closed. Without a short limit, a
+     * client that the adapter disconnects could keep the connection open by not reading.
+     */
     private static final long CLOSE_MILLIS = 100;
 
     private final TlsSettings settings;
@@ -44,7 +47,10 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
     private final RefusalLog refusals;
     private State state = State.SILENT;
     private String client = "";
-    /** The name requirement of this connection's context, if the context has one. */
+    /**
+     * Checks that the client's certificate contains a required DNS name. Null if the connection's {@code SSLContext}
+     * requires no name.
+     */
     private @Nullable PeerNameCheck nameCheck;
     /** The handshake timeout, which is non-null while the connection holds a permit of {@link #handshakes}. */
     private @Nullable Future<?> deadline;
@@ -106,10 +112,12 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
             ctx.close();
             return false;
         }
-        // This handler has its own timeout, which also covers the wait for the first byte.
+        // Disable Netty's handshake timeout. This handler has its own timeout, which also covers the wait for the first
+        // byte.
         tls.setHandshakeTimeoutMillis(0);
         tls.setCloseNotifyFlushTimeoutMillis(CLOSE_MILLIS);
-        // Otherwise, the input buffer grows to megabytes for any client that sends quickly.
+        // Discard consumed bytes after every read. Otherwise, the input buffer grows to megabytes for any client that
+        // sends quickly.
         tls.setDiscardAfterReads(1);
         state = State.HANDSHAKING;
         ctx.pipeline().addFirst(new HeapRecords(), tls);

@@ -17,15 +17,19 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A snapshot of one node's view of the cluster, expressed in the model of Redis Cluster. The topology contains only
- * nodes whose adapter address is known. If a shard's leader or the leader's address is unknown, the shard's slots are
- * assigned to another node, which all nodes choose in the same way. This is safe because every node accepts and
- * forwards any command.
+ * A snapshot of one node's view of the cluster, expressed in the model of Redis Cluster. Immutable.
  *
- * <p>In Redis, a node is either a master that owns slots or a replica of one master. An Elastickv node can lead some
- * shards and follow others. A node that leads any slot is reported as the master of all slots that it leads. A node
- * that leads no slot is reported as a replica of the leader of the first shard that it follows. If every node leads a
- * shard, no master has replicas. {@link #followers()} exists for clients that require replicas anyway. Immutable.
+ * <p>The topology contains only nodes whose adapter address is known. If a shard's leader or the leader's address is
+ * unknown, the shard's slots are assigned to another node, which all nodes choose in the same way. This is safe because
+ * every node accepts any command and forwards it if necessary.
+ *
+ * <p>In Redis, a node is either a master that owns slots or a replica of one master. An Elastickv node, however, can
+ * lead some shards and follow others. A node that leads at least one shard is reported as the master of the slots of
+ * those shards. A node that leads no shard is reported as a replica, and its master is the leader of the first shard
+ * that the node follows.
+ *
+ * <p>If every node leads a shard, all nodes are therefore reported as masters without replicas. For clients that
+ * require replicas, {@link #followers()} provides additional entries.
  */
 public final class Topology {
 
@@ -238,9 +242,10 @@ public final class Topology {
     }
 
     /**
-     * Returns additional entries that list nodes as replicas under a second ID. A node has one entry for each master
-     * whose shards it replicates, unless {@link #nodes()} already lists the node as a replica of that master. Any node
-     * can serve reads of any key.
+     * Returns additional entries that list nodes a second time, as replicas with a different ID, for clients that
+     * require each master to have replicas. A node has one entry for each master that leads a shard that the node
+     * follows. The entry is omitted if {@link #nodes()} already lists the node as a replica of that master. Clients can
+     * safely read from these nodes, because any node can serve reads of any key.
      */
     public List<Node> followers() {
         return followers;

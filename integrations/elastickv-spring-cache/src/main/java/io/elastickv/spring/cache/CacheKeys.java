@@ -52,7 +52,8 @@ final class CacheKeys {
             return group("set", set.stream().map(CacheKeys::text).sorted());
         }
         if (key instanceof SimpleKey) {
-            // SimpleKey has no getter, but the field is part of its serialized form and is therefore stable.
+            // SimpleKey has no getter for its arguments, so read the private field. The field is part of the serialized
+            // form of SimpleKey, so its name is stable.
             return "arguments:" + text(new DirectFieldAccessor(key).getPropertyValue("params"));
         }
         Class<?> type = key.getClass();

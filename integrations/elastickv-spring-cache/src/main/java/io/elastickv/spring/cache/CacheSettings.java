@@ -47,7 +47,8 @@ public final class CacheSettings {
      */
     public static CacheSettings defaults() {
         var writer = new SerializingConverter();
-        // Futures complete on the node's threads, whose class loader may not see the application's classes.
+        // Look up the class loader on the calling thread. Values may later be deserialized on the node's threads, whose
+        // class loader may not see the application's classes.
         var reader = new DeserializingConverter(ClassUtils.getDefaultClassLoader());
         Codec<Object> values = Codecs.of(
                 "Serializable",

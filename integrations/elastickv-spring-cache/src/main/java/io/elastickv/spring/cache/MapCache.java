@@ -131,16 +131,17 @@ final class MapCache implements Cache {
     }
 
     /**
-     * Returns the load of the key that is already running on this node. The caller waits for that load but must not use
-     * its value, which may predate an eviction that finished before the caller's request began.
+     * Returns the cache load for this key that is already running on this node, if there is one. The caller should wait
+     * for that load and then read the cache again, instead of using the loaded value. The key may have been evicted
+     * after that load started and before the caller's request began, so the loaded value may be stale.
      */
     private Optional<CompletableFuture<?>> earlierLoad(String at) {
         return Optional.ofNullable(loading.get(at));
     }
 
     /**
-     * Starts a load on this thread, or joins the load of the key that is running on this node. A node therefore takes
-     * only one place in the queue of the key's lock.
+     * Starts loading a key on this thread, unless this node is already loading the key, in which case the running load
+     * is returned. As a result, at most one request per node waits for the key's cluster-wide lock.
      */
     private CompletableFuture<Optional<Object>> shared(String at, Supplier<CompletableFuture<Optional<Object>>> load) {
         var start = new CompletableFuture<String>();
@@ -173,8 +174,8 @@ final class MapCache implements Cache {
     }
 
     private Optional<Object> loadLocked(Object key, String at, Callable<?> loader) {
-        // The lock name uses a digest because a key may be longer than a lock name. Losing the lock lease only causes a
-        // second load.
+        // The lock name uses a digest, because a key may be longer than the maximum length of a lock name. If the lock
+        // lease expires during the load, the only consequence is that the value may be loaded twice.
         String lock = "spring.cache:" + UUID.nameUUIDFromBytes(map.storeKey(at).toByteArray());
         try (Grant grant = coordination.mutex(lock).acquire()) {
             return map.get(at).orElseGet(() -> loads.load(at, () -> stored(call(key, loader))));

@@ -19,16 +19,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Prevents a slow load from storing a value that has been invalidated in the meantime (ADR 0037). A load writes a
- * marker before it calls the loader, and stores the loaded value only if the marker is unchanged. {@code put},
- * {@code evict} and {@code clear} delete the marker first. Concurrent loads of a key share one marker. Thread-safe.
+ * Prevents a slow cache load from storing a value that has been invalidated in the meantime (ADR 0037). Thread-safe.
+ *
+ * <p>Before a load calls the loader, the load writes a marker, which is a separate key in the store. The load stores
+ * the loaded value only if the marker is unchanged. The cache's {@code put}, {@code evict} and {@code clear} methods
+ * first delete the marker and thereby cancel the load. Concurrent loads of a key share one marker.
  */
 final class PendingLoads {
-    /** The expiry removes the markers of crashed nodes. A load that takes longer is not cached. */
+    /**
+     * The options for writing the marker of a load in progress. A marker expires after one hour, so a node that crashes
+     * during a load does not leave the marker behind forever. If a load takes longer than that, its value is not
+     * cached.
+     */
     private static final PutOptions NEW_MARKER =
             PutOptions.defaults().when(Condition.absent()).expireAfter(Duration.ofHours(1));
 
-    /** No entry has this version. */
+    /** A version that no entry has, so a compare-and-set that expects this version never changes anything. */
     private static final long UNUSED_VERSION = Long.MAX_VALUE;
 
     /** The value that a loader returned, and whether the value was cached. */
@@ -43,12 +49,16 @@ final class PendingLoads {
         this.store = node.store();
         this.entries = entries;
         this.settings = settings;
-        // The name of the cache's map may already have the maximum length.
+        // Name the map of markers after a digest of the cache's map name. Adding a prefix to the name itself could
+        // exceed the maximum length of a map name.
         UUID digest = UUID.nameUUIDFromBytes(entries.name().getBytes(UTF_8));
         this.markers = node.map("spring.loads." + digest, Codecs.utf8(), Codecs.bytes());
     }
 
-    /** Cancels the loads of a key. The marker rarely exists, and reading it is cheaper than deleting it. */
+    /**
+     * Cancels the loads of a key that are in progress, by deleting their marker. The marker rarely exists and a read is
+     * cheaper than a delete, so this method first checks whether the marker exists.
+     */
     void cancel(String key) {
         Bytes marker = markerOf(key);
         if (store.metadata(marker).isPresent()) {
@@ -77,7 +87,8 @@ final class PendingLoads {
             throw e;
         }
         if (settings.isBounded()) {
-            // Only a write through the map starts eviction. This write changes nothing.
+            // The value was written directly to the store, which does not trigger the eviction that enforces the map's
+            // maximum size. This compare-and-set never succeeds, and serves only to trigger that eviction.
             entries.compareAndSet(key, UNUSED_VERSION, Optional.empty());
         }
         return loaded.cached ? loaded.value : entries.get(key).orElse(loaded.value);

@@ -60,7 +60,8 @@ public final class ElastickvSession implements Session {
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // The signature is Spring's.
+    // The unchecked cast is required by the method signature that Spring defines.
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
     public synchronized <T> @Nullable T getAttribute(String name) {
         Bytes bytes = base.attributes().get(name);
         if (bytes != null && !changed.contains(name) && !decoded.containsKey(name)) {

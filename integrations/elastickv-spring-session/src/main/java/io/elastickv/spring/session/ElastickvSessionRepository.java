@@ -203,8 +203,10 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
     }
 
     /**
-     * Saves a change that makes the stored session smaller, such as the removal of an attribute. A full node accepts a
-     * write whose condition names a longer value. Returns false if the change could not be saved in this way.
+     * Tries to save a change that makes the stored session smaller, such as the removal of an attribute, after the
+     * normal transaction was rejected. A node whose memory is full still accepts a write that is conditional on the old
+     * value, provided that the old value is longer than the new value. Returns false if the change could not be saved
+     * in this way.
      */
     private boolean shrink(ElastickvSession session, SessionState own) {
         String id = session.getId();

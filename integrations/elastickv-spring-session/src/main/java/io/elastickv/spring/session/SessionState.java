@@ -9,10 +9,10 @@ import java.util.Map;
 /**
  * The stored state of a session.
  *
- * @param attributes the attribute values. Each value is encoded separately, so that a request can leave the attributes
- *     of other requests unchanged.
- * @param indexes the index values under which the session is listed. They are stored so that the session can be deleted
- *     even if its attributes cannot be decoded.
+ * @param attributes the attribute values. Each value is encoded separately, so that a request can save its own changes
+ *     without overwriting the attributes that concurrent requests have changed.
+ * @param indexes the index values by which the session can be found. They are stored with the session, so that the
+ *     session and its index entries can be deleted even if the attributes cannot be decoded.
  */
 record SessionState(
         Instant created,
