@@ -22,9 +22,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Reads the user entries of a backup file. System entries are skipped, except for the entries of transactions. The cut
- * may fall after a transaction has committed but before its writes were applied to all slots. The prepared writes of a
- * committed transaction therefore replace the file's entries for the same keys.
+ * Reads the user entries of a backup file. The entries that the store keeps for its own use are skipped, except for the
+ * records of transactions.
+ *
+ * <p>The backup may have been taken after a transaction committed but before its writes were applied to all slots. To
+ * return the whole transaction, this class replaces the file's entries for the affected keys with the writes that the
+ * transaction had prepared.
  */
 final class BackupContents {
     /** Receives the entries. The visitor takes ownership of the arrays. */
@@ -67,7 +70,10 @@ final class BackupContents {
         }
     }
 
-    /** Returns the key prefixes that a file must contain so that the keys with {@code prefix} can be read from it. */
+    /**
+     * Returns the key prefixes that an export must include so that the keys with {@code prefix} can be read correctly.
+     * These are {@code prefix} itself and the prefixes of the transaction records.
+     */
     static List<byte[]> prefixesFor(byte[] prefix) {
         return List.of(
                 prefix, ReservedKeys.systemPrefix(ReservedKeys.INTENT), ReservedKeys.systemPrefix(ReservedKeys.COMMIT));
@@ -81,7 +87,10 @@ final class BackupContents {
         }
     }
 
-    /** Returns a time from which fencing tokens are larger than every token that was issued before the backup. */
+    /**
+     * Returns a time in milliseconds since 1970. Fencing tokens that are derived from this time or a later time are
+     * larger than every token that was issued before the backup.
+     */
     long millisAboveTokens() {
         return millisAboveTokens;
     }

@@ -30,7 +30,8 @@ final class BackupFormat {
     static final int ENTRY_HEADER_BYTES = 16;
 
     /**
-     * A block ends with the entry that brings it to this size. A damaged byte can thus be found with one small read.
+     * The target size of a block. A block ends with the entry that brings it to this size. Each block has its own
+     * checksum, so a damaged byte can be found with one small read.
      */
     static final int BLOCK_TARGET_BYTES = 256 << 10;
 

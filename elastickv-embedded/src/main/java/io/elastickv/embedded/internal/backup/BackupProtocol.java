@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackupProtocol {
 
-    /** A block number that fetches nothing and only keeps the export from expiring. */
+    /**
+     * A special block number for a fetch request that returns no blocks. The request serves only to keep the export
+     * from expiring.
+     */
     static final long NO_BLOCK = -1;
 
     private static final int VERSION = 2;
@@ -58,8 +61,8 @@ final class BackupProtocol {
     record Refusal(long term, @Nullable String leader, String reason) {}
 
     /**
-     * The log position at which a shard is frozen, and the slots that the shard owns at that position. Only the
-     * response to a freeze request sets the fields other than the term.
+     * The log position at which a shard has paused its writes for an export, and the slots that the shard owns at that
+     * position. Only the response to a freeze request sets all fields. The other responses set only the term.
      */
     record Standing(long term, long index, long logTimeMillis, List<SlotRange> slots) {
 

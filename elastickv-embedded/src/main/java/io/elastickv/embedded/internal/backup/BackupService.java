@@ -42,8 +42,8 @@ public final class BackupService implements Backups, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupService.class);
 
     /**
-     * The disk space that exports leave free. Two log segments let the log continue while the operator is notified that
-     * the disk is full.
+     * The disk space that exports leave free. The space is enough for two log segments, so that the Raft log can still
+     * be written while the operator is notified that the disk is full.
      */
     private static final long RESERVE_BYTES = 128L << 20;
 
@@ -101,7 +101,8 @@ public final class BackupService implements Backups, AutoCloseable {
         try {
             return Files.getFileStore(directory).getUsableSpace();
         } catch (IOException e) {
-            return Long.MAX_VALUE; // Unknown. If the disk is full, a write will fail.
+            // The free space is unknown, so assume that there is enough. If the disk is full, a write will fail.
+            return Long.MAX_VALUE;
         }
     }
 
@@ -173,7 +174,7 @@ public final class BackupService implements Backups, AutoCloseable {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException("timeout = " + timeout + ": must be positive");
         }
-        // A year is effectively unlimited and cannot overflow when it is added to the clock.
+        // Cap the timeout at a year, which is effectively unlimited and cannot overflow when it is added to the clock.
         return System.nanoTime()
                 + (timeout.toDays() > MAX_TIMEOUT_DAYS ? TimeUnit.DAYS.toNanos(MAX_TIMEOUT_DAYS) : timeout.toNanos());
     }
@@ -206,7 +207,10 @@ public final class BackupService implements Backups, AutoCloseable {
         }
     }
 
-    /** Returns whether an export has captured or reserved the shard's state, in which case a checkpoint should wait. */
+    /**
+     * Returns whether an export is reading the shard's state or is about to read it. In that case a checkpoint of the
+     * shard should wait.
+     */
     public boolean isReserved(int shard) {
         return server != null && server.isReserved(shard);
     }

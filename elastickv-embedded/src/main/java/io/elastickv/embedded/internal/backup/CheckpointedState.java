@@ -14,8 +14,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents the entries of a {@link StateCapture}, the copy-on-write view from which checkpoints are written. Client
- * sessions are left out because they are useless in another cluster.
+ * Provides the entries of a {@link StateCapture} to an export. A capture is the copy-on-write view of a shard from
+ * which checkpoints are also written. Client sessions are left out because they are useless in the cluster that imports
+ * the backup.
  */
 public final class CheckpointedState implements CapturedState {
 

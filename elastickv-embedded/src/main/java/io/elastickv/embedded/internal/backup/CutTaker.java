@@ -23,20 +23,21 @@ import org.slf4j.LoggerFactory;
 /**
  * Takes a cut, which is a consistent snapshot across all shards. Not thread-safe.
  *
- * <p>Every shard leader is asked to freeze. A frozen leader has applied every write that it has acknowledged, has
- * captured that state, and acknowledges no further write until it is released. The instant of the cut is when the last
- * leader reports that it is frozen, and the leaders are released only afterwards. The captured states therefore show
- * the cluster at that instant. If write B started after write A was acknowledged, the cut contains neither write, only
- * A, or both.
+ * <p>Every shard leader is asked to freeze. A frozen leader has applied every write that it has acknowledged, and holds
+ * a snapshot of the resulting state. It acknowledges no further write until it is released. The leaders are released
+ * only after the last leader has reported that it is frozen, so the snapshots together show the cluster at that
+ * instant. If write B started after write A was acknowledged, the cut contains neither write, only A, or both.
  *
- * <p>Two events could break this guarantee, and the release checks for both. A leader may have resumed writes because
- * its freeze timed out. A leader may also have been replaced without knowing it. A ReadIndex round that starts after
- * the instant of the cut detects a replaced leader, as it does for a linearizable read.
+ * <p>Two events could make the cut inconsistent, and each leader checks for both when it is asked to resume writes.
+ * First, the leader may already have resumed writes because its freeze timed out. Second, another leader may have been
+ * elected without this leader knowing it. To detect a new leader, the leader runs a ReadIndex round after all shards
+ * were frozen, as it does for a linearizable read.
  *
- * <p>Concurrent splits and merges are safe because the frozen shards must own every slot exactly once.
+ * <p>A concurrent split or merge cannot corrupt the cut, because the cut is accepted only if the frozen shards together
+ * own every slot exactly once.
  *
- * <p>No leader is frozen until all leaders have shown that they can reach a majority. Otherwise a shard without a
- * majority would repeatedly stall the writes of the other shards.
+ * <p>No leader is frozen until all leaders have shown that they can reach a majority. Otherwise, one shard without a
+ * majority would make every attempt fail, and each attempt would pause the writes of the other shards.
  */
 final class CutTaker {
 
@@ -48,14 +49,14 @@ final class CutTaker {
     private static final long PAUSE_MILLIS = 20;
 
     /**
-     * One shard's part of a cut.
+     * One shard's part of a cut, which is a consistent snapshot across all shards.
      *
-     * @param node the node that holds the captured state
+     * @param node the node that holds the shard's snapshot
      */
     record Part(int shard, String node, Standing standing) {}
 
     /**
-     * A cut across all shards.
+     * A consistent snapshot across all shards.
      *
      * @param export the ID by which the leaders know the export
      */
@@ -75,7 +76,7 @@ final class CutTaker {
     private String problem = "";
 
     /**
-     * Creates an instance that cuts across the cluster's current shards.
+     * Creates an instance that takes a consistent snapshot of the cluster's current shards.
      *
      * @param present supplies all shards that this node knows; called before each attempt
      * @param prefix the prefix of the keys to export
@@ -88,7 +89,7 @@ final class CutTaker {
     }
 
     /**
-     * Takes a cut. No shard is frozen when this method returns.
+     * Takes a consistent snapshot across all shards. All shards accept writes again when this method returns.
      *
      * @param leadersNanos the deadline by which every shard must have a leader with a majority
      * @param deadlineNanos the deadline for waiting for shards that are busy writing a checkpoint
@@ -180,7 +181,7 @@ final class CutTaker {
             if (!coversEverySlotOnce(frozen)) {
                 return null;
             }
-            // All shards are frozen, so this is the instant of the cut.
+            // All shards have paused their writes, so their snapshots show the cluster at this instant.
             if (askAll(leaders, RpcMethods.BACKUP_RELEASE, export, 0, CALL_NANOS) == null) {
                 return null;
             }

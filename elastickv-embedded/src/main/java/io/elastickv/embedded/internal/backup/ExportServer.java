@@ -34,25 +34,27 @@ final class ExportServer {
     private static final Logger LOG = LoggerFactory.getLogger(ExportServer.class);
 
     /**
-     * The idle time after which an export expires. It is longer than a slow disk or a pause should delay the exporter.
+     * The idle time after which an export expires. The time is longer than any delay that a slow disk or a process
+     * pause is expected to cause on the exporting node.
      */
     private static final long IDLE_TIMEOUT_NANOS = 30_000_000_000L;
 
     /**
-     * The longest time for which a shard stays frozen if the exporting node dies. It is shorter than the timeout of one
-     * write attempt, so that no write fails.
+     * The longest time for which a shard pauses its writes for an export, even if the exporting node dies. The time is
+     * shorter than the timeout of one write attempt, so that the pause makes no write fail.
      */
     private static final long MAX_FREEZE_MILLIS = 1_000;
 
     /**
-     * How long a prepare request reserves a shard's state. The exporter prepares again or freezes well within this
-     * time.
+     * How long a prepare request reserves a shard for an export, which keeps new checkpoints from starting. The
+     * exporting node sends its next prepare request or its freeze request well within this time.
      */
     private static final long RESERVED_NANOS = 2_000_000_000L;
 
     /**
-     * The time between two exports in which a checkpoint can start. Without this gap, back-to-back scans would prevent
-     * checkpoints, and the log would grow without bound.
+     * The time after an export during which the shard refuses the next export, so that a checkpoint can start.
+     * Consistent scans are exports too. Without this gap, back-to-back scans would prevent checkpoints, and the log
+     * would grow without bound.
      */
     private static final long CHECKPOINT_GAP_NANOS = 250_000_000L;
 
@@ -90,7 +92,9 @@ final class ExportServer {
         handlers.accept(RpcMethods.BACKUP_END, (from, payload, responder) -> end(payload, responder));
     }
 
-    /** Deletes the spool files that a killed process left behind. Call this method before serving requests. */
+    /**
+     * Deletes the temporary export files that a killed process left behind. Call this method before serving requests.
+     */
     void deleteLeftovers() {
         Path directory = context.directory();
         try {
@@ -142,7 +146,8 @@ final class ExportServer {
     }
 
     /**
-     * Reserves the shard's state for an export if possible, and returns whether the state can be captured immediately.
+     * Reserves the shard for an export, unless the shard is leaving time for a checkpoint after the previous export.
+     * Returns whether the export can take its snapshot of the shard immediately.
      */
     private boolean reserve(int id, ExportableShard shard) {
         long now = System.nanoTime();
@@ -260,8 +265,10 @@ final class ExportServer {
     }
 
     /**
-     * Returns whether an export has captured or reserved the shard's state, in which case no other capture should
-     * start. Without reservations, a node that is always writing a checkpoint of some shard could never be exported.
+     * Returns whether an export holds a copy-on-write view of the shard or has reserved the shard. In that case no
+     * checkpoint should start, because a shard supports only one such view at a time. An export needs all shards at
+     * once. Without reservations, an export could therefore never start on a node that is always writing a checkpoint
+     * of some shard.
      */
     boolean isReserved(int shard) {
         Long until = reservedNanos.get(shard);

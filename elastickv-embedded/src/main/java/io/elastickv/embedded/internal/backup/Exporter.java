@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a cut, fetches each shard's part in turn, and writes the parts to a file. If a part is lost because its node
- * went down, the export starts again with a new cut. Not thread-safe.
+ * Runs an export. The exporter takes a consistent snapshot across all shards, fetches each shard's part in turn, and
+ * writes the parts to a file. If a part is lost because its node went down, the export starts again with a new
+ * snapshot. Not thread-safe.
  */
 final class Exporter {
 
@@ -30,18 +31,20 @@ final class Exporter {
     private static final int ATTEMPTS = 3;
 
     /**
-     * The longest wait for all shards to have a leader. Any remaining time of a longer timeout is left for the
-     * transfer.
+     * The longest wait for all shards to have a leader. If the export's timeout is longer, the remaining time is left
+     * for transferring the data.
      */
     private static final long CUT_NANOS = 20_000_000_000L;
 
     private static final long CALL_NANOS = 5_000_000_000L;
 
     /**
-     * The lower bound for how long an unresponsive node is retried before its part counts as lost. Within this bound
-     * and {@link #MOST_SILENCE_NANOS}, the node is retried for as long as the attempt had already run, because at that
-     * point waiting has cost as much as a restart would. The lower bound is twice the silence after which the transport
-     * considers a node unreachable.
+     * The shortest time for which the exporter retries an unresponsive node before it abandons the attempt. The value
+     * is twice the time after which the transport considers a silent node unreachable.
+     *
+     * <p>The actual retry time equals the time that the attempt had already run when the node last responded, because a
+     * restart would repeat that much work. The retry time is never less than this value and never more than
+     * {@link #MOST_SILENCE_NANOS}.
      */
     private static final long LEAST_SILENCE_NANOS = 2_000_000_000L;
 
@@ -148,7 +151,8 @@ final class Exporter {
                             + " did not finish in time; use a longer timeout");
                 }
                 if (next == from) {
-                    pause.millis(PAUSE_MILLIS); // The leader is still writing its spool.
+                    // No new block is ready yet, because the leader is still writing the blocks to its temporary file.
+                    pause.millis(PAUSE_MILLIS);
                 }
                 keepAlive(export, left, nowNanos);
                 call = ask(export, part, next);

@@ -178,8 +178,8 @@ final class Importer {
     }
 
     /**
-     * Returns 1 if the entry had already expired. A put with an expiry time in the past deletes the key and returns
-     * version 0.
+     * Returns 1 if the imported entry had already expired, and 0 otherwise. A put with an expiry time in the past
+     * deletes the key, which shows as version 0 in the result.
      */
     private static int expired(WriteResult result) {
         return result.version() == 0 ? 1 : 0;

@@ -15,8 +15,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A copy of the entries that one shard stores for a small map. Unlike a capture, the copy takes time proportional to
- * the size of the map only, and it does not have to wait for a checkpoint to finish.
+ * A copy of the entries that one shard stores for a small map. An export of such a map uses the copy instead of a
+ * copy-on-write view of the whole shard. Copying takes time proportional to the size of the map only, and does not have
+ * to wait for a checkpoint to finish.
  */
 public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, List<MergeChunk.Entry> entries)
         implements CapturedState {
@@ -26,9 +27,9 @@ public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, 
     private static final long MAX_BYTES = 2 << 20;
 
     /**
-     * Copies the entries with the given prefix and the system entries of transactions. Must be called on the apply
-     * thread. Returns empty if there is too much to copy, or if the prefix does not belong to a map and therefore has
-     * no key index.
+     * Copies the entries with the given prefix and the shard's transaction records. Must be called on the apply thread.
+     * Returns empty if there is too much to copy. Also returns empty if the prefix does not belong to a map, because
+     * only the keys of maps can be found through an index.
      */
     public static Optional<CapturedState> of(ShardStateMachine machine, byte[] prefix) {
         if (!ReservedKeys.isOfMap(prefix)) {

@@ -1,10 +1,11 @@
 package io.elastickv.embedded.internal.backup;
 
 /**
- * The log position at which one shard was cut, and the amount of its data in the backup.
+ * The log position at which one shard's snapshot was taken for a backup, and the amount of the shard's data in the
+ * backup.
  *
  * @param shard the shard's ID
- * @param term the term of the leader that took the cut
+ * @param term the term of the leader that took the snapshot
  * @param index the index of the last log entry that the backup includes
  * @param logTimeMillis the shard's log time at that index; entries that had expired by then are left out
  * @param blocks the number of blocks of entries

@@ -22,12 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One shard's part of an export, on the shard's leader. The leader freezes the shard, captures its state and resumes
- * writes. It then writes the captured state block by block to a spool file, from which the exporting node fetches the
- * blocks. Any failure ends the export and frees its resources, and the exporting node then starts again.
+ * One shard's part of an export, on the shard's leader. The leader pauses the shard's writes, takes a snapshot of the
+ * state and resumes writes. It then writes the snapshot block by block to a temporary file, called the spool, from
+ * which the exporting node fetches the blocks. Any failure ends the export and frees its resources, and the exporting
+ * node then starts again.
  *
- * <p>Operations on the replica run on the group's event loop. Operations on the spool run sequentially on the writer
- * thread.
+ * <p>Operations on the replica run on the group's event loop. Operations on the temporary file run sequentially on the
+ * writer thread.
  */
 final class ShardExport {
 
@@ -40,7 +41,10 @@ final class ShardExport {
         void refused(String reason);
     }
 
-    /** The directory for spool files, the thread that writes them, and the disk space that they must leave free. */
+    /**
+     * The directory for the temporary files of exports, the thread that writes the files, and the disk space that the
+     * files must leave free.
+     */
     record SpoolContext(
             NodeFiles files, Path directory, Executor writer, LongSupplier usableBytes, long reserveBytes) {}
 
@@ -69,7 +73,7 @@ final class ShardExport {
     /**
      * Creates an export that has not started yet.
      *
-     * @param name the name that is used in log messages and for the spool file
+     * @param name the name that is used in log messages and for the temporary file
      */
     ShardExport(String name, ExportableShard shard, byte[] prefix, SpoolContext context) {
         this.prefix = prefix;
@@ -91,17 +95,20 @@ final class ShardExport {
         return nowNanos - touchedNanos > nanos;
     }
 
-    /** Returns whether this export currently holds a capture of the replica's state. */
+    /** Returns whether this export currently holds a copy-on-write view of the replica's state. */
     boolean holdsState() {
         return capture != null && !copied;
     }
 
-    /** Returns whether this export used a capture of the replica's state and has written all of it to the spool. */
+    /**
+     * Returns whether this export used a copy-on-write view of the replica's state and has written all its entries to
+     * the temporary file.
+     */
     boolean hasHeldState() {
         return complete && !copied;
     }
 
-    /** Freezes the group and captures its state. Must be called on the event loop. */
+    /** Pauses the shard's writes and takes a snapshot of its state. Must be called on the event loop. */
     void freeze(long timeoutNanos, Reply reply) {
         group.freeze(timeoutNanos, new FreezeCallback() {
             @Override
@@ -142,9 +149,9 @@ final class ShardExport {
     }
 
     /**
-     * Unfreezes the group. Must be called on the event loop. The request is granted only if the group stayed frozen and
-     * this replica remained the leader. A new ReadIndex round confirms the leadership, which detects a leader that was
-     * replaced without knowing it.
+     * Resumes the shard's writes. Must be called on the event loop. The request is granted only if the writes stayed
+     * paused until this request and this replica remained the leader. A new ReadIndex round confirms the leadership,
+     * because the replica may not know yet that another leader was elected.
      */
     void release(Reply reply) {
         if (!isFrozen || !group.thaw(token)) {
@@ -216,7 +223,7 @@ final class ShardExport {
         }
     }
 
-    /** Writes the next few entries to the spool, and then yields the writer thread to other tasks. */
+    /** Writes the next few entries to the temporary file, and then yields the writer thread to other tasks. */
     private void step() {
         CapturedState state = capture;
         Spool to = spool;
@@ -281,12 +288,13 @@ final class ShardExport {
                 isFrozen = false;
                 group.thaw(token);
             }
-            // Free from the event loop, because a task that is queued there may still create a capture.
+            // The cleanup is submitted from the event loop so that it runs after the tasks that are already queued
+            // there. Such a task may still take a snapshot, which must be freed too.
             try {
                 context.writer.execute(this::free);
             } catch (RuntimeException e) {
-                // The writer has stopped, so nothing else uses these resources. The spool file is deleted at the next
-                // start at the latest.
+                // The writer thread has stopped, so this thread can safely free the resources. The temporary file is
+                // deleted when the node next starts, at the latest.
                 free();
             }
         });

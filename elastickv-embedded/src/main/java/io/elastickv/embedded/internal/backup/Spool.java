@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A temporary file on the leader's disk that stores a shard's blocks until they are fetched. The replica thus keeps its
- * capture only for as long as the local disk needs, however slow the exporting node is. The file is never synced
- * because it is useless after a restart. Not thread-safe.
+ * A temporary file on the leader's disk that stores a shard's exported blocks until the exporting node fetches them.
+ * The replica can release its copy-on-write view as soon as this file is written, however slow the exporting node is.
+ * The file is never synced because it is useless after a restart. Not thread-safe.
  */
 final class Spool implements AutoCloseable {
 

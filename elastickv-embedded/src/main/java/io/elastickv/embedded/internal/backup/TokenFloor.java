@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ensures that fencing tokens keep increasing when a backup is restored into a cluster whose clocks are behind the
- * backup (ADR 0033).
+ * Ensures that the fencing tokens of locks keep increasing after a restore, even if the cluster's clocks show a time
+ * before the backup was taken (ADR 0033).
  */
 record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) {
     private static final Logger LOG = LoggerFactory.getLogger(TokenFloor.class);
@@ -41,8 +41,8 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
     }
 
     /**
-     * Returns whether the cluster supports locks. Locks are unavailable while any member runs the first release, and a
-     * new cluster needs a moment to determine its version.
+     * Returns whether the cluster is known to support locks. The result is false while any member runs the first
+     * release, and also for a moment after a new cluster has formed, until the cluster version is determined.
      */
     private boolean hasLocks() {
         return version.isAtLeast(ClusterVersion.SECOND);

@@ -71,9 +71,9 @@ public final class ByteReader {
     public int getVersion(int oldest, int newest) {
         int version = getByte();
         if (version < oldest || version > newest) {
-            throw new MalformedMessageException(
-                    "of version " + version + ", this library reads " + (oldest == newest ? "" : oldest + " to ")
-                            + newest + ": run the same version of the library on all nodes");
+            throw new MalformedMessageException("of version " + version + ", but this library reads only version "
+                    + (oldest == newest ? "" : oldest + " to ") + newest
+                    + "; run the same version of the library on all nodes");
         }
         return version;
     }
@@ -204,7 +204,8 @@ public final class ByteReader {
 
     private int fitting(int length) {
         if (length < 0 || length > source.remaining()) {
-            throw new MalformedMessageException("cut short: " + length + " bytes do not fit in " + source.remaining());
+            throw new MalformedMessageException(
+                    "cut short: a field needs " + length + " bytes, but only " + source.remaining() + " bytes remain");
         }
         return length;
     }

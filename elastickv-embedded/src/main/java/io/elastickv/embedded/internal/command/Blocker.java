@@ -5,7 +5,8 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 
 /**
- * A transaction that is prepared in a slot and blocks another operation.
+ * A transaction that has locked keys of a slot in the prepare phase of its commit, and that therefore blocks another
+ * operation.
  *
  * @param overdue whether the transaction has been prepared for so long that other operations may abort it
  */

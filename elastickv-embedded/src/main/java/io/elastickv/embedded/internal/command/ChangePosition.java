@@ -5,16 +5,16 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 
 /**
- * A position in the sequence of a slot's changes. It consists of a command's version and an ordinal that distinguishes
- * the changes of that command.
+ * A position in the sequence of a slot's changes. The position consists of the version that a command assigned and of a
+ * number, the ordinal, that distinguishes the changes made by that same command.
  */
 public record ChangePosition(long version, long ordinal) implements Writable, Comparable<ChangePosition> {
     /** In a query, the position after the latest change. */
     public static final ChangePosition NOW = new ChangePosition(-1, 0);
 
     /**
-     * Returns the position of a change. The ordinal includes the slot, so positions are unique even if different shards
-     * assigned the same version.
+     * Returns the position of a change. The position also encodes the slot, so positions are unique even if different
+     * shards assigned the same version.
      */
     public static ChangePosition of(long version, int slot, int changeOfCommand) {
         return new ChangePosition(version, (long) slot << Integer.SIZE | changeOfCommand);

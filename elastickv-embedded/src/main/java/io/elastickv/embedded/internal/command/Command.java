@@ -109,9 +109,11 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Like {@link Increment}, but also sets the expiry if the key is created. The results are the same. As a step of a
-     * batch, the result is a {@link CommandResult.Written} with the new value, which is marked as not applied if the
-     * increment failed. Nodes of the first release do not support this command.
+     * Like {@link Increment}, but also sets the expiry if the key is created. Nodes of the first release do not support
+     * this command.
+     *
+     * <p>On its own, the command has the same results as {@link Increment}. As a step of a batch, its result is a
+     * {@link CommandResult.Written} with the new value, which is marked as not applied if the increment failed.
      *
      * @param delta the amount to add
      * @param expiryOfNew the expiry of a key that did not exist; with a time in the past, the key stays absent
@@ -309,8 +311,9 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Advances the log time to at least a time that a reader saw on the leader's clock. This records a key's expiry in
-     * the log before any client observes the expiry. The result is {@link CommandResult.Done}.
+     * Advances the log time, which is the clock by which replicas expire keys, to at least {@code millis}. A reader
+     * proposes this command when a key has expired by the leader's clock but not yet by the log time. The expiry is
+     * thus recorded in the log before any client observes it. The result is {@link CommandResult.Done}.
      *
      * @param millis the time from {@link QueryResult.NeedsTime}, in milliseconds since 1970
      */

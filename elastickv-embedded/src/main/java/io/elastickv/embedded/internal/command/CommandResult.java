@@ -171,7 +171,8 @@ public sealed interface CommandResult extends Encodable {
     /**
      * The shard does not own the slot of at least one key. Nothing was changed.
      *
-     * @param epoch the shard's ownership epoch, which the caller can compare with the epoch in its routes
+     * @param epoch the version of the shard's slot assignment, which the caller can compare with the epoch in its
+     *     routes
      */
     record WrongShard(long epoch) implements CommandResult {
         @Override
@@ -272,8 +273,9 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * The decision on a transaction as of the log time {@code millis} of its primary slot. Both flags are false if the
-     * transaction is undecided.
+     * The decision on a transaction, as recorded in the slot that decides the transaction (its primary slot). Both
+     * flags are false if the transaction is undecided. {@code millis} is that slot's log time when the decision was
+     * looked up.
      */
     record Decided(boolean committed, boolean aborted, long millis) implements CommandResult {
 
@@ -288,7 +290,10 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** The fencing token of a ticket, or a status code such as {@link Ticket#WAITING}. */
+    /**
+     * The result of a request for a lock or semaphore: the fencing token if the request is granted, or else a status
+     * code such as {@link Ticket#WAITING}.
+     */
     record Leased(long token) implements CommandResult {
 
         @Override
@@ -302,7 +307,7 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** The command took effect for all slots from its own slot to {@code lastSlot}. */
+    /** The command took effect for all slots from the slot that the command names to {@code lastSlot}. */
     record Covered(int lastSlot) implements CommandResult {
         @Override
         public int type() {

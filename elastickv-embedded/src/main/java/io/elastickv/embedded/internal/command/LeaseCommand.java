@@ -10,7 +10,10 @@ public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket) 
 
     private static final List<Action> ACTIONS = List.of(Action.TRY, Action.QUEUE, Action.RENEW, Action.RELEASE);
 
-    /** The action to perform on the ticket. {@code TRY} adds the ticket only if it can be granted immediately. */
+    /**
+     * The action to perform on a request for the lock or semaphore. {@code TRY} adds the request to the queue only if
+     * it can be granted immediately.
+     */
     public enum Action {
         TRY,
         QUEUE,

@@ -7,14 +7,16 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.List;
 
 /**
- * Sets one node's size limit for the watch history of the shard that owns the slot, and drops the changes that are too
- * old (ADR 0035). The smallest limit of all replicas applies. The result is {@link CommandResult.Done}. Requires
+ * Sets one node's size limit for a shard's watch history, which holds the recent changes that watches read (ADR 0035).
+ * The command goes to the shard that owns {@code slot}, and also drops the changes that are too old. If the nodes with
+ * a replica set different limits, the smallest limit applies. The result is {@link CommandResult.Done}. Requires
  * cluster version 3.
  *
  * @param node the node that sets its limit
  * @param replicas the nodes that have a replica of the shard; the limits of all other nodes are removed
  * @param maxBytes the size limit, or {@link #UNLIMITED} to remove the node's limit
- * @param maxAgeMillis changes that are at least this old, by the log's time, are dropped once
+ * @param maxAgeMillis the age, measured in log time, from which changes are dropped when this command is applied; the
+ *     shard does not keep this age as a limit
  */
 public record LimitHistory(int slot, String node, List<String> replicas, long maxBytes, long maxAgeMillis)
         implements Command.OnSlot {

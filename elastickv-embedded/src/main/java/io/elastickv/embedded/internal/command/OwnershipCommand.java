@@ -3,13 +3,18 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
-/** The commands that perform splits and merges by changing which slots a shard owns. */
+/**
+ * The commands that perform splits and merges by changing which slots a shard owns. Each change raises the shard's
+ * epoch, which is the version of the shard's slot assignment.
+ */
 public sealed interface OwnershipCommand extends Command.OnShard {
 
     /**
      * Splits the shard. The slots from {@code firstSlot} on become a new shard whose replicas are on the same nodes.
-     * The result is {@link CommandResult.ShardSplit}. The result is {@link CommandResult.WrongShard} if either side
-     * would be empty or if the shard's epoch is not the expected one. The epoch check ensures that a repeated proposal
+     * The result is {@link CommandResult.ShardSplit}.
+     *
+     * <p>If either side would be empty, or if the shard's epoch (the version of its slot assignment) is not the
+     * expected one, the result is {@link CommandResult.WrongShard}. The epoch check ensures that a repeated proposal
      * splits the shard only once.
      *
      * @param expectedEpoch the shard's epoch before the split
@@ -61,10 +66,16 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * Hands slots over to another shard. This shard stops serving the slots, but keeps their entries until
-     * {@link DropSlots}. The result is {@link CommandResult.Done}, even for a repeated command. The result is
-     * {@link CommandResult.WrongShard} if the epoch is not the expected one, if the slots are not the shard's lowest
-     * slots, or if the shard still keeps the entries of an earlier handover.
+     * Hands slots over to another shard. This shard stops serving the slots, but keeps their entries until a
+     * {@link DropSlots} command deletes them. The result is {@link CommandResult.Done}, even for a repeated command.
+     *
+     * <p>The command is rejected with {@link CommandResult.WrongShard} in these cases:
+     *
+     * <ul>
+     *   <li>The shard's epoch, which is the version of its slot assignment, is not the expected one.
+     *   <li>The slots to hand over are not the shard's lowest slots.
+     *   <li>The shard still keeps the entries of an earlier handover.
+     * </ul>
      *
      * @param expectedEpoch the shard's epoch before the handover
      * @param epoch the shard's epoch after the handover
@@ -100,8 +111,10 @@ public sealed interface OwnershipCommand extends Command.OnShard {
 
     /**
      * Takes over slots that another shard has handed over, and starts to serve them. The result is
-     * {@link CommandResult.Done}, even for a repeated command. The result is {@link CommandResult.WrongShard} if this
-     * shard's epoch is not lower than {@code epoch}, or if the slots do not directly follow this shard's slots.
+     * {@link CommandResult.Done}, even for a repeated command.
+     *
+     * <p>The slots must directly follow this shard's slots, and this shard's epoch (the version of its slot assignment)
+     * must be lower than {@code epoch}. Otherwise the result is {@link CommandResult.WrongShard}.
      *
      * @param from the shard that handed over the slots
      * @param epoch the epoch of the {@link GiveSlots} command, which becomes this shard's epoch
@@ -140,15 +153,16 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * One part of a merge chunk that is too large for a single log entry. The shard buffers the parts, and the last
-     * part acts like an {@link AbsorbSlots} with the whole chunk. The results are the same as for {@link AbsorbSlots}.
-     * The result is also {@link CommandResult.WrongShard} if the preceding part is missing.
+     * Carries one part of the data of slots that move to this shard, if the data is too large for a single log entry.
+     * The shard buffers the parts, and the last part acts like an {@link AbsorbSlots} command with all the data. The
+     * results are the same as for {@link AbsorbSlots}. In addition, the result is {@link CommandResult.WrongShard} if
+     * the preceding part is missing.
      *
      * @param attempt identifies the transfer; the same for all its parts, and different for any other transfer of these
      *     slots
      * @param number the position of the part, starting at 0
      * @param isLast whether this is the last part
-     * @param slots the slots, with this part of the chunk
+     * @param slots the slots, with this part of the data
      */
     record AbsorbPart(long attempt, int number, boolean isLast, AbsorbSlots slots) implements OwnershipCommand {
 
@@ -181,9 +195,9 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * Deletes the entries of the slots that the shard has handed over. The result is {@link CommandResult.Done}, even
-     * if there is nothing to delete. The result is {@link CommandResult.WrongShard} if the kept slots were handed over
-     * in a different epoch.
+     * Deletes the entries of the slots that the shard has handed to another shard. The result is
+     * {@link CommandResult.Done}, even if there is nothing to delete. If the stored entries belong to a different
+     * handover than {@code epoch} identifies, the result is {@link CommandResult.WrongShard}.
      *
      * @param epoch the epoch of the {@link GiveSlots} command
      */
@@ -200,9 +214,9 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * Raises the shard's epoch without changing its slots. Afterwards, a {@link SplitShard} or {@link GiveSlots} that
-     * expects the old epoch cannot take effect. The result is {@link CommandResult.Done}, or
-     * {@link CommandResult.WrongShard} if the shard's epoch is not the expected one.
+     * Raises the shard's epoch, which is the version of its slot assignment, without changing the slots. Afterwards, a
+     * {@link SplitShard} or {@link GiveSlots} that expects the old epoch cannot take effect. The result is
+     * {@link CommandResult.Done}, or {@link CommandResult.WrongShard} if the shard's epoch is not the expected one.
      *
      * @param expectedEpoch the shard's epoch before the command
      * @param epoch the shard's epoch after the command

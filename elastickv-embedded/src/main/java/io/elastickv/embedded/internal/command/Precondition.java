@@ -94,8 +94,8 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * The key stores the queue of a lock, and the grant with this fencing token is still held. Valid only as a
-     * requirement of a batch.
+     * Requires that a lock is still held with this fencing token. The key is the internal key that stores the lock's
+     * holders and waiters. Valid only as a requirement of a batch.
      */
     record Held(long token) implements Precondition {
 

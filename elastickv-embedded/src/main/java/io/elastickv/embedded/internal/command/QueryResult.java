@@ -147,7 +147,8 @@ public sealed interface QueryResult extends Encodable {
     /**
      * The shard does not own the slot of at least one key.
      *
-     * @param epoch the shard's ownership epoch, which the caller can compare with the epoch in its routes
+     * @param epoch the version of the shard's slot assignment, which the caller can compare with the epoch in its
+     *     routes
      */
     record WrongShard(long epoch) implements QueryResult {
         @Override
@@ -162,9 +163,9 @@ public sealed interface QueryResult extends Encodable {
     }
 
     /**
-     * A key has expired by the time of the read, but not yet by the log time. The caller must propose
-     * {@link Command.AdvanceTime} and repeat the query after that command is applied. Otherwise a later read from
-     * another replica could return the expired key again.
+     * A key has expired by the leader's clock, but the latest timestamp in the log is still before the expiry. The
+     * caller must propose {@link Command.AdvanceTime} and repeat the query after that command is applied. Otherwise a
+     * later read from another replica could return the expired key again.
      *
      * @param millis the time to propose
      */

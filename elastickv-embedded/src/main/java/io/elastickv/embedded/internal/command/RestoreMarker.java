@@ -3,9 +3,10 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
- * Marks that a backup from the time {@code millis} is being restored. If the log time of the shard that owns the slot
- * is earlier, the shard derives its later versions, and thus its fencing tokens, from {@code millis} (ADR 0033). The
- * result is {@link CommandResult.Covered}.
+ * Marks that a backup from the time {@code millis} is being restored (ADR 0033). The command goes to the shard that
+ * owns {@code slot}. If that shard's log time is before {@code millis}, the shard derives its later versions from
+ * {@code millis}. Fencing tokens come from versions, so new tokens are then larger than the tokens issued before the
+ * backup. The result is {@link CommandResult.Covered}.
  */
 public record RestoreMarker(int slot, long millis) implements Command.OnSlot {
     @Override

@@ -11,8 +11,9 @@ import java.util.zip.CRC32C;
  * floating-point numbers.
  *
  * @param hash the key hash; not negative
- * @param scanId a random nonzero ID that the node chooses when it starts the scan and keeps until the scan ends.
- *     Replicas use the ID to find the key snapshots of the scan. 0 means that the scan is unknown.
+ * @param scanId a random nonzero ID that the node chooses when it starts the scan and keeps until the scan ends, or 0
+ *     if the scan is unknown. A replica uses the ID to find the list of keys that it built for an earlier page of the
+ *     same scan.
  */
 public record ScanPosition(int slot, int hash, int scanId) {
 

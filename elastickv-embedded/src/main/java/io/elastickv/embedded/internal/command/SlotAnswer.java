@@ -42,8 +42,9 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
                 List.of(Status.NEWS, Status.NOTHING_NEW, Status.UNWATCHED, Status.TOO_OLD);
 
         /**
-         * The outcome of the query. Only {@code NEWS} and {@code NOTHING_NEW} come with parts. After {@code UNWATCHED},
-         * the caller must register the watch with a {@link WatchCommand}.
+         * The outcome of a query for changes. The result has a list of changes and cursor positions only with
+         * {@code NEWS} and {@code NOTHING_NEW}. After {@code UNWATCHED}, the caller must register the watch with a
+         * {@link WatchCommand}.
          */
         public enum Status {
             NEWS,
@@ -112,10 +113,11 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
     }
 
     /**
-     * The state of a ticket.
+     * The state of a request for a lock or semaphore.
      *
      * @param token the fencing token, or a status code such as {@link Ticket#WAITING}
-     * @param stale whether a lock lease in the queue has expired; only a command can remove the expired ticket
+     * @param stale whether the lock lease of any request in the queue has expired. A query cannot remove the expired
+     *     request, so a command is needed for that.
      */
     record Turn(long token, boolean stale, String owner) implements SlotAnswer {
 

@@ -40,8 +40,9 @@ public sealed interface SlotQuery extends Query.OnSlot {
     }
 
     /**
-     * Reads the changes that follow the positions of consecutive cursor ranges. If there are no changes, the query
-     * waits briefly for some. The result is {@link SlotAnswer.Changes}.
+     * Reads the changes to watched keys. {@code ranges} lists consecutive slot ranges, each with the position after
+     * which its changes are wanted. If there are no changes, the query waits briefly for some. The result is
+     * {@link SlotAnswer.Changes}.
      *
      * @param large whether the caller accepts a response of the maximum size, rather than only a small one
      */
@@ -74,8 +75,9 @@ public sealed interface SlotQuery extends Query.OnSlot {
     }
 
     /**
-     * Reads keys of one slot for a transaction. If {@code yields} is true, writers that are waiting for these keys go
-     * first. The result is {@link SlotAnswer.Observed}.
+     * Reads keys of one slot for a transaction. The result is {@link SlotAnswer.Observed}. If {@code yields} is true
+     * and a writer is already waiting for one of the keys, the result is {@link QueryResult.Blocked} instead, so that
+     * the writer goes first.
      */
     record Observe(int slot, List<byte[]> keys, boolean withValues, boolean yields) implements SlotQuery {
 
@@ -92,8 +94,9 @@ public sealed interface SlotQuery extends Query.OnSlot {
     }
 
     /**
-     * Reads the state of a ticket, or of the first holder if {@code ticket} is 0. The query waits briefly for the
-     * ticket to be granted. The result is {@link SlotAnswer.Turn}.
+     * Reads the state of the lock or semaphore request whose ID is {@code ticket}, or the state of the first holder if
+     * {@code ticket} is 0. The query waits briefly for the request to be granted. The result is
+     * {@link SlotAnswer.Turn}.
      */
     record Turn(int slot, byte[] name, long ticket) implements SlotQuery {
 

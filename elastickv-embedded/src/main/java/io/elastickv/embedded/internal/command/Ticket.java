@@ -14,18 +14,22 @@ import io.elastickv.embedded.internal.codec.Writable;
  * @param owner the name of the requesting node
  */
 public record Ticket(long id, int permits, int capacity, long leaseMillis, String owner) implements Writable {
-    /** A status code used instead of a token: the ticket is waiting in the queue. */
+    /** A status code that is returned instead of a fencing token if the request is waiting in the queue. */
     public static final long WAITING = 0;
 
     /**
-     * A status code used instead of a token: the ticket was not admitted, was released, or its lock lease has expired.
+     * A status code that is returned instead of a fencing token if the request is not in the queue. The request was
+     * never admitted, was released, or its lock lease has expired.
      */
     public static final long ABSENT = -1;
 
-    /** A status code used instead of a token: the other tickets in the queue have a different capacity. */
+    /**
+     * A status code that is returned instead of a fencing token if the other requests in the queue specify a different
+     * total number of permits.
+     */
     public static final long OTHER_CAPACITY = -2;
 
-    /** A status code used instead of a token: the queue has reached its maximum length. */
+    /** A status code that is returned instead of a fencing token if the queue has reached its maximum length. */
     public static final long QUEUE_FULL = -3;
 
     @Override

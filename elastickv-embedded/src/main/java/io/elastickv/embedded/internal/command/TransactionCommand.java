@@ -9,8 +9,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     TransactionId id();
 
     /**
-     * Checks the requirements of a batch, locks its keys, and stores its steps as an intent. The result is a
-     * {@link CommandResult.BatchDone} without step results.
+     * Prepares one slot's part of a transaction. Checks the requirements of the batch, locks its keys, and stores its
+     * steps without applying them. The result is a {@link CommandResult.BatchDone} without step results.
      */
     record Prepare(TransactionId id, int slot, Command.AtomicBatch batch) implements TransactionCommand {
 
@@ -30,8 +30,9 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     }
 
     /**
-     * Runs the batch of the primary slot, and records the commit if the batch is applied. The result is the batch's
-     * result, or {@link CommandResult.Decided} if the transaction has already been aborted or has passed its deadline.
+     * Commits a transaction in its primary slot, which is the slot that records the decision. Runs that slot's batch,
+     * and records the commit if the batch is applied. The result is normally the batch's result. If the transaction has
+     * already been aborted or has passed its deadline, the result is {@link CommandResult.Decided}.
      */
     record Commit(TransactionId id, List<Integer> preparedSlots, Command.AtomicBatch batch)
             implements TransactionCommand {

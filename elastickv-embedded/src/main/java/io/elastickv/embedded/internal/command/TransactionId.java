@@ -15,8 +15,8 @@ import io.elastickv.embedded.internal.codec.Writable;
 public record TransactionId(long beganMillis, long random, int primarySlot, long deadlineMillis)
         implements Writable, Comparable<TransactionId> {
     /**
-     * The number of low bits of {@code random} that distinguish the parts of one attempt. The parts are the commit and
-     * the locks that the attempt takes before the commit.
+     * The number of low bits of {@code random} in which the IDs of one transaction attempt may differ. An attempt uses
+     * separate IDs for its commit and for the locks that it takes before the commit.
      */
     public static final int PART_BITS = 12;
 

@@ -10,12 +10,16 @@ import java.util.Locale;
  * Resolves host names without the JVM's DNS cache. The JVM caches an answer for 30 seconds, which is too long for a
  * node that has moved, and a library must not change that setting for the whole application.
  *
- * <p>The JVM caches each spelling of a name separately, whereas DNS ignores case. This class therefore changes the
- * capitalization of the name every second. A name with few letters has too few spellings, so {@link DirectDns} resolves
- * such a name instead.
+ * <p>The JVM caches each capitalization of a name separately, whereas DNS ignores case. This class therefore bypasses
+ * the cache by changing the capitalization of the name every second. A name with few letters has too few
+ * capitalizations, so {@link DirectDns} resolves such a name instead.
  */
 public final class HostNames {
-    /** Six letters give 64 spellings. That outlasts the JVM's cache and limits the number of cache entries. */
+    /**
+     * The number of letters whose case is varied. Six letters give 64 capitalizations, each of which is used for one
+     * second. A capitalization therefore repeats only after its 30-second cache entry has expired, and the number of
+     * cache entries stays small.
+     */
     private static final int VARIED_LETTERS = 6;
 
     private HostNames() {}
@@ -32,12 +36,16 @@ public final class HostNames {
         try {
             return List.of(InetAddress.getAllByName(spelling(host, System.nanoTime() / 1_000_000_000L)));
         } catch (UnknownHostException e) {
-            // Some hosts files are case-sensitive, and so is the interface name in an IPv6 address.
+            // Retry with the original capitalization. Some hosts files are case-sensitive, and so is the interface name
+            // in an IPv6 address.
             return List.of(InetAddress.getAllByName(host));
         }
     }
 
-    /** Returns whether the spellings repeat within the JVM's 30 seconds. IP addresses need no lookup. */
+    /**
+     * Returns whether the name has so few letters that its capitalizations would repeat within the 30 seconds for which
+     * the JVM caches an answer. Returns false for IP addresses, which need no lookup.
+     */
     static boolean hasTooFewSpellings(String host) {
         long letters = host.chars().filter(Character::isLetter).count();
         return letters > 0 && letters < 5 && host.indexOf(':') < 0;

@@ -61,9 +61,9 @@ public final class ReservedKeys {
     }
 
     /**
-     * Returns the length of the prefix that identifies the key's group, which is a complete {@link #mapPrefix} or a
-     * {@link #systemPrefix}. Returns 0 if the key belongs to no group. Also returns 0 for change records, which are
-     * written constantly but rarely searched.
+     * Returns the length of the prefix under which a shard indexes the key, or 0 if the key is not indexed. The prefix
+     * is a complete {@link #mapPrefix} or a {@link #systemPrefix}. The records of watch history are not indexed,
+     * because they are written constantly but rarely searched.
      */
     public static int groupLength(byte[] key) {
         if (startsWith(key, SYSTEM)) {

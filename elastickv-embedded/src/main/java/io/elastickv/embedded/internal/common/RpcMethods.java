@@ -30,10 +30,10 @@ public final class RpcMethods {
     /** Asks which slots a shard owns. */
     public static final int OWNERSHIP = 8;
 
-    /** Asks how many slots fit into one merge chunk. */
+    /** Asks the source shard of a merge how many slots it can move in one chunk. */
     public static final int MERGE_MEASURE = 9;
 
-    /** Asks the source shard of a merge to give away the slots of a merge chunk. */
+    /** Asks the source shard of a merge to stop serving the slots of the next chunk and to hand them over. */
     public static final int MERGE_GIVE = 10;
 
     /** Asks the source shard of a merge to send its merge chunk to the target shard. */
@@ -57,7 +57,10 @@ public final class RpcMethods {
     /** Sends a query to any replica of a shard. */
     public static final int READ = 17;
 
-    /** Makes a shard reject all further ownership changes that expect a given epoch. */
+    /**
+     * Makes a shard reject any pending split or slot handover that expects a given epoch, which is the version of the
+     * shard's slot assignment.
+     */
     public static final int FENCE_EPOCH = 18;
 
     /** Announces that the calling node is closing. */

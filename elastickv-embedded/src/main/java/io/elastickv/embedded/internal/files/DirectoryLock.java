@@ -24,13 +24,14 @@ import org.jspecify.annotations.Nullable;
  * process closes that file, even if the code only copied the file. This class therefore adds three safeguards:
  *
  * <ul>
- *   <li>The JVM keeps its own set of locked directories and files, keyed by file identity, so that this class never
- *       opens a lock file twice.
+ *   <li>This class keeps a JVM-wide set of locked directories and files, keyed by file identity, so that it never opens
+ *       a lock file twice.
  *   <li>{@link #renew} reacquires the lock without letting another process in, and checks that the lock file still
  *       exists.
- *   <li>{@link #check} detects whether another process has owned the directory in the meantime, because every new owner
- *       replaces the file that is passed to {@link #mark}. A check before each write prevents writes to another owner's
- *       files. A check after a sync proves that the next owner will read the synced data.
+ *   <li>Every new owner of the directory replaces a marker file (see {@link #mark}), so {@link #check} can detect that
+ *       another process has taken over. A check before each write prevents writes to another owner's files. A
+ *       successful check after a sync proves that the data was on disk before any takeover, so the next owner will read
+ *       it.
  * </ul>
  *
  * <p>Thread-safe.
@@ -41,14 +42,15 @@ public final class DirectoryLock implements AutoCloseable {
     public static final String FILE = "lock";
 
     /**
-     * The offset of the byte that the owner keeps locked. Library versions that lock the whole file conflict with a
-     * lock on either this byte or {@link #GATE}.
+     * The offset of the byte in the lock file that the owner keeps locked. Some versions of this library lock the whole
+     * file instead. Those versions are still kept out, because their lock overlaps both this byte and {@link #GATE}.
      */
     private static final long OWNED = 0;
 
     /**
-     * The offset of the byte that a process must lock before it locks {@link #OWNED}. The gate lets the owner release
-     * {@link #OWNED} briefly in order to renew it.
+     * The offset of a second byte in the lock file, which a process must lock before it locks the ownership byte
+     * {@link #OWNED}. While the owner holds this byte, it can release and reacquire the ownership byte without another
+     * process getting in between.
      */
     private static final long GATE = 1;
 
@@ -96,7 +98,7 @@ public final class DirectoryLock implements AutoCloseable {
             create(file);
             Object lockId = idOf(file);
             if (OWNERS.contains(lockId)) {
-                return null; // Two directories share the same lock file.
+                return null; // The lock file is shared with another directory that this process has already locked.
             }
             FileChannel channel = PARKED.remove(lockId);
             if (channel == null) {
@@ -181,9 +183,9 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Like {@link #check}, but skips the check if the last check was very recent. Skipping is safe because a new owner
-     * needs longer than that interval between setting its mark and modifying its first file. Data must not be
-     * acknowledged without a full {@link #check}.
+     * Like {@link #check}, but skips the check if the last check was at most a millisecond ago. Skipping is safe
+     * because a new owner needs longer than that between replacing the marker file and modifying any other file. Data
+     * must not be acknowledged without a full {@link #check}.
      */
     void checkUnlessRecent() throws IOException {
         throwIfLost();
@@ -262,8 +264,9 @@ public final class DirectoryLock implements AutoCloseable {
                 try {
                     channel.close();
                 } finally {
-                    // Deregister only after closing. Otherwise closing this channel could release the lock of the next
-                    // owner in this process.
+                    // Remove the directory from the set of owned directories only after the channel is closed.
+                    // Otherwise another node in this process could lock the directory first, and closing this channel
+                    // would release that node's lock.
                     OWNERS.remove(directoryId);
                     OWNERS.remove(lockId);
                 }

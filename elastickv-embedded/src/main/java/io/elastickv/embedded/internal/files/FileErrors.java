@@ -26,7 +26,8 @@ public final class FileErrors {
                     && (mentions(cause, "too many open files") || mentions(cause, "no file descriptors available"))) {
                 return true;
             }
-            // The text may be translated, so an error without a more specific type is checked by experiment.
+            // The error text may be in another language. If the exception has no more specific type, test directly
+            // whether the process can still open file descriptors.
             if (cause.getClass() == FileSystemException.class && !canOpenDescriptors()) {
                 return true;
             }
@@ -56,7 +57,8 @@ public final class FileErrors {
     }
 
     private static boolean mentions(Throwable error, String text) {
-        // The message of a FileSystemException includes the path, which could contain any text.
+        // Search only the reason of a FileSystemException. The full message includes the path, which could contain any
+        // text.
         String reason =
                 error instanceof FileSystemException e && e.getReason() != null ? e.getReason() : error.getMessage();
         return reason != null && reason.toLowerCase(Locale.ROOT).contains(text);

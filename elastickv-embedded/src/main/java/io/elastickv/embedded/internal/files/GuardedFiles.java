@@ -47,7 +47,7 @@ final class GuardedFiles implements NodeFiles {
 
     @Override
     public NodeFile openForWriting(Path file) throws IOException {
-        lock.check(); // Opening may create the file.
+        lock.check(); // Opening may create the file, so it counts as a modification.
         return new GuardedFile(files.openForWriting(file));
     }
 
@@ -80,8 +80,8 @@ final class GuardedFiles implements NodeFiles {
     }
 
     /**
-     * Checks ownership after a sync. Retries after an {@link OutOfMemoryError}, which the caller could not distinguish
-     * from a failed sync.
+     * Checks after a sync that this process still owns the directory. The check is retried after an
+     * {@link OutOfMemoryError}, because the caller would mistake that error for a failed sync.
      */
     private void checkSynced() throws IOException {
         while (true) {

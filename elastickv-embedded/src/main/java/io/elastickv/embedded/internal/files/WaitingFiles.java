@@ -27,11 +27,15 @@ public final class WaitingFiles implements NodeFiles {
     private volatile boolean enabled;
     private volatile Runnable shortageListener = () -> {};
 
-    /** Wraps {@code files}. A shortage is reported as an error until {@link #setEnabled} is called. */
+    /**
+     * Wraps {@code files}. Waiting is initially off, so a shortage of file descriptors causes an exception until
+     * {@link #setEnabled} is called.
+     */
     public WaitingFiles(NodeFiles files, String node) {
         this.files = files;
         this.node = node;
-        // Loading a class can itself need a descriptor, so this class must be loaded before a shortage begins.
+        // This call serves only to load FileErrors in advance. Loading a class can itself need a file descriptor, so it
+        // could fail during a shortage.
         FileErrors.isDescriptorShortage(new IOException());
     }
 
@@ -40,7 +44,10 @@ public final class WaitingFiles implements NodeFiles {
         enabled = value;
     }
 
-    /** Sets the listener that the first waiting thread of each shortage calls. The listener must not block. */
+    /**
+     * Sets the listener that is notified when a shortage of file descriptors begins. The first thread that has to wait
+     * calls the listener, which must not block.
+     */
     public void onShortage(Runnable listener) {
         shortageListener = listener;
     }
@@ -97,7 +104,7 @@ public final class WaitingFiles implements NodeFiles {
             if (parent == null || !files.exists(directory) || !FileErrors.isDescriptorShortage(e)) {
                 throw e;
             }
-            // The directory was created, but its parent could not be opened for the sync.
+            // The directory was created, but no file descriptor was available to sync its parent. Repeat only the sync.
             forceDirectory(parent);
         }
     }

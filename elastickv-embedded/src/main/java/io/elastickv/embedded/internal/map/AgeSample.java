@@ -12,7 +12,8 @@ import java.util.stream.Collectors;
 
 /**
  * A random sample of the ages of a map's entries, from which eviction derives the age limit for the whole map. The
- * sample is complete for up to 16,384 entries, so memory use does not grow with the map. Not thread-safe.
+ * sample holds at most 16,384 ages, so its memory use does not grow with the map. For a map of up to that size, the
+ * sample includes every entry. Not thread-safe.
  */
 final class AgeSample {
     private static final int CAPACITY = 16_384;
@@ -20,7 +21,10 @@ final class AgeSample {
     /** Identifies when an entry was last written. */
     record Age(Period period, long version) {}
 
-    /** An age with its position among the sampled writes of its period, from 0 (oldest) to 1 (newest). */
+    /**
+     * An age with its relative position, from 0 (oldest) to 1 (newest), among the sampled writes of the same shard and
+     * time interval.
+     */
     private record Ranked(Age age, double rank) {}
 
     private final RandomGenerator random;
@@ -45,8 +49,9 @@ final class AgeSample {
     }
 
     /**
-     * Returns a predicate that accepts approximately the {@code count} oldest entries. The order of writes on different
-     * shards between the same two marks is unknown, so each of those shards contributes the same share.
+     * Returns a predicate that accepts approximately the {@code count} oldest entries. Writes on different shards can
+     * be ordered only by the time intervals of the {@link WriteTimeline}. If only some of the writes in an interval are
+     * needed, the same fraction is therefore taken from each shard.
      */
     Predicate<Age> oldest(long count) {
         List<Ranked> ranked = new ArrayList<>();

@@ -239,8 +239,9 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     }
 
     /**
-     * Updates a key optimistically first, so that a slow function does not delay other callers. After a conflict, the
-     * update waits in the queue of the key.
+     * Applies a function to a key's value. The first attempt is optimistic and takes no place in a queue, so that a
+     * slow function does not delay other callers. After a conflict with another write, the update waits for its turn in
+     * this node's queue for the key.
      */
     private CompletableFuture<Optional<V>> update(Bytes at, UnaryOperator<Optional<V>> function) {
         long deadlineNanos = store.deadlineNanos();

@@ -53,7 +53,10 @@ final class Eviction {
         this.ticket = new Ticket(UUID.randomUUID().getLeastSignificantBits(), 1, 1, LEASE_MILLIS, node);
     }
 
-    /** Adds a mark to the timeline and returns the size of the map. Must be called before {@link #run}. */
+    /**
+     * Records the current version of every shard, from which the ages of entries are later estimated, and returns the
+     * size of the map. Must be called before {@link #run}.
+     */
     CompletableFuture<Long> measure() {
         return timeline.mark().thenCompose(marked -> pages.count());
     }
@@ -107,7 +110,10 @@ final class Eviction {
         return new Age(timeline.periodOf(KeySlot.of(entry.getKey()), version), version);
     }
 
-    /** Applies {@code action} to each page of keys and renews the lock lease. Skips pages after the lock is lost. */
+    /**
+     * Applies {@code action} to each page of keys and returns the sum of the results. Renews the lease of the
+     * cluster-wide eviction lock along the way, and skips the remaining pages if the lock is lost.
+     */
     private CompletableFuture<Long> sumWhileLocked(Function<EntryPage, CompletableFuture<Long>> action) {
         return pages.sum(
                 Detail.KEYS,

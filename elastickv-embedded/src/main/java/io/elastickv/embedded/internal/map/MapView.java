@@ -93,8 +93,8 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
     }
 
     /**
-     * Compares versions. The inherited method compares values, and would loop forever on values that do not override
-     * {@code equals}.
+     * Computes a new value, and detects concurrent changes by comparing versions. The inherited method compares values,
+     * and would loop forever on values that do not override {@code equals}.
      */
     @Override
     public @Nullable V compute(K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
@@ -155,7 +155,8 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
     }
 
     @Override
-    public Collection<V> values() { // The wrapper hides that the view is a set.
+    public Collection<V> values() {
+        // View extends AbstractSet, but values may repeat. The wrapper only keeps the result from being a Set.
         return Collections.checkedCollection(new View<>(Entry::getValue), (Class<V>) Object.class);
     }
 

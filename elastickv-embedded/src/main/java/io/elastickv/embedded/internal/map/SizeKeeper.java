@@ -7,22 +7,29 @@ import java.util.function.Consumer;
 
 /**
  * Enforces the maximum size of one map on this node. The keeper counts the entries soon after this node writes to the
- * map, starts eviction if necessary, and delays writers that are faster than eviction. Each write since the last count
- * is assumed to have added an entry. Thread-safe.
+ * map, starts eviction if necessary, and delays writers that are faster than eviction. Between two counts, the keeper
+ * assumes that each write has added an entry. Thread-safe.
  */
 final class SizeKeeper {
     private static final CompletableFuture<Boolean> ROOM = CompletableFuture.completedFuture(true);
 
-    /** The minimum slack. With a smaller slack, writers that only replace entries would have to wait for counts. */
+    /**
+     * The minimum number of entries by which the map may appear to exceed its bound before writers must wait. Every
+     * write is assumed to add an entry until the map is counted again. With a smaller margin, even writers that only
+     * replace entries would have to wait for those counts.
+     */
     private static final long LEAST_SLACK = 1_000;
 
     private static final long LEAST_PAUSE_NANOS = 100_000_000L;
     private static final long LONGEST_PAUSE_NANOS = 5_000_000_000L;
 
-    /** The minimum pause between counts while another node is evicting. */
+    /** The minimum pause between two counts of the map's entries while another node is evicting. */
     private static final long WAITING_PAUSE_NANOS = 10_000_000L;
 
-    /** The length of a pause, as a multiple of the time that the preceding count took. */
+    /**
+     * The length of the pause between two counts of the map's entries, as a multiple of the time that the first count
+     * took.
+     */
     private static final int PAUSES = 9;
 
     private enum State {
@@ -70,16 +77,17 @@ final class SizeKeeper {
     }
 
     /**
-     * Returns whether to count at once. Counting at half of the slack spares the writers a wait if the map is within
-     * its bound.
+     * Returns whether the map's entries should be counted at once. Counting starts when the estimated excess reaches
+     * half of the amount at which writers must wait. If the map turns out to be within its bound, the writers then do
+     * not have to wait at all.
      */
     private boolean isUrgent() {
         return !failing && excess + uncounted >= slack / 2;
     }
 
     /**
-     * Returns whether writers must wait. Writers never wait while counts fail, because one unavailable shard must not
-     * delay the writes to all other shards.
+     * Returns whether writers must wait for eviction. Writers never wait while the map's entries cannot be counted,
+     * because one unavailable shard must not delay the writes to all other shards.
      */
     private boolean isFull() {
         return !failing && excess + uncounted >= slack;
@@ -97,7 +105,7 @@ final class SizeKeeper {
         long counted;
         synchronized (this) {
             if (state == State.LOOKING) {
-                return; // The pause was cancelled too late.
+                return; // A count is already running. This call comes from a timer that was cancelled too late.
             }
             state = State.LOOKING;
             counted = uncounted;

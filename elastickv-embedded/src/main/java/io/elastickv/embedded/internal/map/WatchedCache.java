@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A {@link NearCache} that keeps the most recently used entries and removes an entry when its key changes. */
 final class WatchedCache<K, V> implements NearCache<K, V> {
-    /** A cell is cached before its value is read, so that a change during the read removes the cell. */
+    /**
+     * Holds the cached value of one key. An empty cell is put into the cache before the value is read. If the key
+     * changes during the read, the change removes the cell, so the outdated value is never cached.
+     */
     private static final class Cell<V> {
         volatile @Nullable Read<V> read;
     }
@@ -27,7 +30,10 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
     private final Map<Bytes, Cell<V>> cells;
     private final Watch.Registration registration;
 
-    /** True between RESET and SYNCED. Changes may be missed during that time, so nothing is cached. */
+    /**
+     * True from the watch's RESET event until its SYNCED event. Changes may be missed during that time, so nothing is
+     * cached.
+     */
     private volatile boolean resetting;
 
     private volatile boolean ended;
@@ -43,7 +49,8 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
                 return size() > maxEntries;
             }
         });
-        // Without a cluster the watch starts with a reset, so reads bypass the cache until the watch is registered.
+        // If the cluster is unavailable, the watch starts with a RESET event instead of blocking. Reads then bypass the
+        // cache until the watch is registered.
         this.registration = changes.withoutWaitingForCluster().listen(this::changed, failure -> ended = true);
     }
 

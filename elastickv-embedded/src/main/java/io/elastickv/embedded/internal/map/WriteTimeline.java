@@ -13,18 +13,24 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Estimates the order of writes across shards. An entry has no timestamp, and versions are comparable only within a
- * shard. This class therefore records the current version of every shard from time to time. These marks divide the past
- * into periods, and the version of an entry identifies the period in which the entry was written.
+ * shard. This class therefore records the current version of every shard from time to time. Each such record is called
+ * a mark. Comparing an entry's version with the marks shows between which two marks the entry was written.
  *
  * <p>Only one operation may use a timeline at a time.
  */
 final class WriteTimeline {
     private static final int MAX_MARKS = 64;
 
-    /** The writes of one shard between two marks. Within a period, a lower version means an earlier write. */
+    /**
+     * The time interval between two consecutive recordings of the shards' versions, on one shard. Among the writes of
+     * such a period, a lower version means an earlier write.
+     */
     record Period(int mark, int shard) {}
 
-    /** The version that each run of slots had reached. {@code number} counts all marks, including dropped ones. */
+    /**
+     * One recording of the version that each shard had reached. The shards are identified by the last slots of their
+     * slot ranges. {@code number} is the position among all recordings, including those that have been dropped.
+     */
     private record Mark(long number, int[] lastSlots, long[] versions) {
         int runOf(int slot) {
             int found = Arrays.binarySearch(lastSlots, slot);
@@ -40,7 +46,7 @@ final class WriteTimeline {
         this.store = store;
     }
 
-    /** Reads the current versions of all shards and ends the current period. */
+    /** Records the current versions of all shards, which ends the current time interval and starts the next. */
     CompletableFuture<Void> mark() {
         List<SlotRange> runs = store.byOwner(0, KeySlot.COUNT - 1);
         return Futures.all(runs.stream()
@@ -53,7 +59,10 @@ final class WriteTimeline {
                         answers.stream().mapToLong(SlotAnswer.Observed::version).toArray())));
     }
 
-    /** Returns the period of a write. The result is valid until the next mark. At least one mark must exist. */
+    /**
+     * Returns the time interval in which the write with this slot and version happened. {@link #mark} must have
+     * completed at least once, and the result is valid only until its next call.
+     */
     Period periodOf(int slot, long version) {
         int run = 0;
         for (int i = 0; i < marks.size(); i++) {
@@ -66,7 +75,11 @@ final class WriteTimeline {
         return new Period(marks.size(), run);
     }
 
-    /** Keeps the number of marks bounded by joining the two neighboring periods that are shortest for their age. */
+    /**
+     * Appends a recording of the shards' versions. If there are too many recordings, one is dropped, which joins the
+     * two time intervals next to it. The dropped recording is the one for which the joined interval is shortest
+     * relative to its age, so recent intervals stay short.
+     */
     private void add(Mark newest) {
         marks.add(newest);
         if (marks.size() <= MAX_MARKS) {

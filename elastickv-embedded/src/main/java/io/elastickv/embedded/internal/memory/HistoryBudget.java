@@ -3,18 +3,26 @@ package io.elastickv.embedded.internal.memory;
 import io.elastickv.embedded.internal.command.LimitHistory;
 
 /**
- * The memory that a node grants to watch history (ADR 0035). History gets at most a quarter of the node's capacity, and
- * at most half of the memory that the other data leaves free. The budget therefore shrinks before the node is full.
+ * The memory that a node grants to watch history, which is the recent changes that shards retain for watches (ADR
+ * 0035). History gets at most a quarter of the node's capacity, and at most half of the memory that the other data
+ * leaves free. The budget therefore shrinks before the node is full.
  *
  * @param capacityBytes how much data the node can store
- * @param freeBytes how much more data the node could store if there were no history; negative if it has too much
+ * @param freeBytes how much more data the node could store if there were no history; negative if the other data already
+ *     exceeds the capacity
  * @param nodes how many nodes with watch history share the memory of this JVM
  */
 public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
-    /** Even a full node keeps a little history. Otherwise every delete would reset the watchers. */
+    /**
+     * The upper bound for the watch history that is kept even when memory is full. A full node still accepts deletes,
+     * and without any history every delete would reset the watches.
+     */
     private static final long MAX_RESERVED_BYTES = 4 << 20;
 
-    /** A limit is set below the shard's share, so that small changes of the share do not each cost a log entry. */
+    /**
+     * The fraction of a shard's memory share at which its history limit is set. Changing the limit costs a log entry,
+     * and the margin lets the share vary a little without such a change.
+     */
     private static final double TARGET = 0.85;
 
     private static final double RAISE_BELOW = 0.7;
@@ -25,8 +33,9 @@ public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
     }
 
     /**
-     * Returns the share of one shard. Half of the budget is divided by slots and the other half evenly, because a shard
-     * with few slots is often a busy one.
+     * Returns the memory that one shard may use for watch history. Half of the node's budget is divided among the
+     * shards in proportion to their slots. The other half is divided evenly, because a shard with few slots is often a
+     * busy one.
      *
      * @param slots the number of slots of the shard
      * @param allSlots the number of slots of all watched shards on the node
@@ -38,7 +47,8 @@ public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
     }
 
     /**
-     * Returns the limit that a node should have on a shard. The current limit is kept while it is close enough.
+     * Returns the size limit that a node should set for a shard's watch history. The current limit is kept while it is
+     * between 70 % and 100 % of the shard's share.
      *
      * @param currentBytes the node's current limit, or {@link LimitHistory#UNLIMITED}
      * @param builtInBytes the limit that applies if no node sets a smaller one

@@ -48,8 +48,9 @@ public final class MemoryGuard {
     private final @Nullable LongSupplier processBytes;
 
     /**
-     * The amount of stored data at which the process came near its limit. Deleting data frees space inside the process
-     * but does not shrink the process, so the guard compares the stored data with this amount.
+     * The amount of data that was stored when the process came near its memory limit. Deleting data frees space inside
+     * the process but does not shrink the process. The guard therefore decides whether there is room again by comparing
+     * the stored data with this amount.
      */
     private long ceilingBytes = Long.MAX_VALUE;
 
@@ -101,7 +102,10 @@ public final class MemoryGuard {
                                 + (limitBytes >> 20) + " MiB");
     }
 
-    /** Returns how much data the node can store. Keys are indexed on the heap, so the heap limits both engines. */
+    /**
+     * Returns how much data the node can store, from which the budget for watch history is derived. Keys are indexed on
+     * the heap, so the heap size limits the result even with off-heap storage.
+     */
     public long historyCapacityBytes() {
         return Math.min(limitBytes, HEAP_BYTES);
     }
@@ -130,8 +134,9 @@ public final class MemoryGuard {
     }
 
     /**
-     * Counts {@code historyBytes} as free with heap storage. Off the heap, dropping history does not shrink the
-     * process.
+     * Returns how much more data the node can take. With heap storage, {@code historyBytes} of watch history count as
+     * free because the history can be dropped. With off-heap storage they do not, because dropping history does not
+     * shrink the process.
      */
     private MemoryRoom room(long historyBytes) {
         long stored = storedBytes.getAsLong();
@@ -144,7 +149,8 @@ public final class MemoryGuard {
             return new MemoryRoom(true, heap, Pool.UNLIMITED);
         }
         long high = (long) (HIGH * limitBytes);
-        // An application that fills its process by itself may still keep a small store.
+        // Even if the application's own memory use has brought the process near its limit, the store may still hold a
+        // small amount of data.
         long forSmallStore = (long) Math.min(NEGLIGIBLE * limitBytes - stored, CRITICAL * limitBytes - used);
         return new MemoryRoom(true, heap, new Pool(Math.max(high - used, forSmallStore), high));
     }

@@ -17,8 +17,8 @@ final class AppliedState {
     final ShardStore store;
     final SessionTable sessions;
     /**
-     * The amount that is added to a log index to get a version. The offset keeps versions increasing in slots that came
-     * from another shard.
+     * The amount that is added to a log index to get the version of a write. Slots that came from another shard may
+     * contain versions that are higher than this shard's log index, and the offset keeps their versions increasing.
      */
     final long versionOffset;
 
@@ -28,7 +28,8 @@ final class AppliedState {
     final QueryExecutor queries;
 
     /**
-     * The parts of a merge chunk that have arrived since the last change of ownership. Used on the apply thread only.
+     * The parts received so far of the data that another shard is transferring to this shard in a merge. A change of
+     * slot ownership discards the parts. Used on the apply thread only.
      */
     ArrivingChunk arriving = ArrivingChunk.NOTHING;
 
@@ -80,7 +81,7 @@ final class AppliedState {
         return store.isCapturing() || (given != null && given.store().isCapturing());
     }
 
-    /** Fails the capture in progress, if there is one. */
+    /** Makes the open copy-on-write view of the state fail, if there is one. */
     void endCapture(String why) {
         store.endCapture(why);
         if (given != null) {

@@ -8,10 +8,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts received so far of a merge chunk that is too large for one log entry. The parts are buffered until the last
- * part arrives, so that readers never see a partial chunk. Immutable.
+ * The parts received so far of a merge chunk, which is the data of some slots that move to this shard in a merge. A
+ * chunk arrives in parts if it is too large for one log entry. The parts are buffered until the last part arrives, so
+ * that readers never see a partial chunk. Immutable.
  *
- * @param parts consecutive parts of a single attempt, starting with the first part
+ * @param parts consecutive parts of a single transfer attempt, starting with the first part
  */
 record ArrivingChunk(List<AbsorbPart> parts) {
 

@@ -12,22 +12,26 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Reads the entries of a range of slots, in slot order, for a merge chunk. May be called from any thread, and takes
- * milliseconds.
+ * Reads the entries of a range of slots, in slot order, so that a merge can move them to another shard as one chunk.
+ * May be called from any thread, and takes milliseconds.
  */
 final class ChunkReader {
 
-    /** Pages are large because each page scans the whole bucket again. */
+    /** The number of keys per scan page. Pages are large because each page scans the whole storage bucket again. */
     private static final int KEYS_PER_PAGE = 16_384;
 
-    /** The scan ID for read-only slots. It lets later pages reuse the key snapshot of an earlier page. */
+    /**
+     * The scan ID for slots that are read-only. With this ID, later pages of a scan reuse the list of keys that the
+     * store built for an earlier page.
+     */
     private static final int FROZEN = 1;
 
     private static final int FRESH = 0;
 
     /**
-     * The maximum number of entries in a merge chunk. All shards of an event loop wait while a chunk is inserted into
-     * the store, which takes about 0.3 s for this many entries off the heap. The size of the entries hardly matters.
+     * The maximum number of entries that a merge moves in one chunk. While the receiving shard inserts a chunk, all
+     * other shards on the same event loop must wait. Inserting this many entries into off-heap storage takes about 0.3
+     * s, almost regardless of their size.
      */
     private static final int MAX_ENTRIES = 150_000;
 
@@ -41,12 +45,12 @@ final class ChunkReader {
     }
 
     /**
-     * Determines how many slots, starting at {@code first}, fit into one merge chunk of {@code bytes} bytes and
-     * {@link #MAX_ENTRIES} entries.
+     * Determines how many slots, starting at {@code first}, a merge can move in one chunk. A chunk holds at most
+     * {@link #MAX_ENTRIES} entries and normally at most {@code bytes} bytes. A chunk that consists of the first slot
+     * alone may hold up to {@code mostBytes} bytes.
      *
      * @param last the last slot to consider
-     * @return the last slot that fits. If the first slot alone exceeds {@code bytes}, the result is {@code first} if
-     *     that slot fits into {@code mostBytes}, and {@code first - 1} otherwise.
+     * @return the last slot that fits, or {@code first - 1} if not even the first slot fits
      */
     static int measure(ShardStore store, int first, int last, long bytes, long mostBytes) {
         long[] sum = {0};
@@ -56,7 +60,8 @@ final class ChunkReader {
         forEach(store, first, last, FRESH, entry -> {
             int of = KeySlot.of(entry.key());
             if (of != slot[0] && sum[0] > bytes) {
-                fits[0] = slot[0]; // Only the first slot, which alone exceeds the target size.
+                // The first slot alone exceeds the target size, so the chunk consists of only that slot.
+                fits[0] = slot[0];
                 return false;
             }
             slot[0] = of;

@@ -310,8 +310,8 @@ final class CommandExecutor {
     }
 
     /**
-     * Returns an upper bound for the size of the steps' results. The bound is computed before any step runs, because
-     * every replica would have to hold the results in memory.
+     * Returns an upper bound for the size of the results of a batch's steps. The bound lets an oversized batch be
+     * rejected before any step runs. Otherwise every replica would have to hold the oversized results in memory.
      */
     private long returnedBytes(long now, int slot, List<Command.Step> steps) {
         if (steps.stream().filter(CommandExecutor::returns).count() < 2) {

@@ -11,7 +11,8 @@ import java.util.List;
  * The slots that a shard has handed to another shard in a merge, together with their entries. The entries are
  * read-only.
  *
- * @param slots the slots, the receiving shard and the epoch of the handover
+ * @param slots the slots, the receiving shard, and the ownership epoch (the version of the shard's slot assignment) of
+ *     the handover
  * @param store a store that contains only these slots
  */
 record GivenChunk(GivenSlots slots, ShardStore store) {
@@ -25,8 +26,8 @@ record GivenChunk(GivenSlots slots, ShardStore store) {
     }
 
     /**
-     * Reads the entries as a merge chunk for the receiving shard, stamped with the given log time. Scans the buckets.
-     * May be called from any thread.
+     * Reads all entries and returns them, with the given log time and sessions, in the form that is sent to the
+     * receiving shard. Scans the whole store of these slots. May be called from any thread.
      */
     MergeChunk read(long logTimeMillis, List<MergeChunk.Session> sessions) {
         SlotSpan span = slots.slots();

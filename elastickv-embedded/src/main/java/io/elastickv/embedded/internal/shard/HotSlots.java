@@ -16,7 +16,10 @@ final class HotSlots {
     private static final double MIN_OPS_PER_SECOND = 100;
     /** The minimum share of the shard's operations that a hot slot must also receive. */
     private static final double MIN_SHARE = 0.1;
-    /** A hot slot stays hot until its rate falls below this fraction of either threshold. */
+    /**
+     * A hot slot stays hot until its rate falls below this fraction of {@link #MIN_OPS_PER_SECOND} or its share falls
+     * below this fraction of {@link #MIN_SHARE}.
+     */
     private static final double HYSTERESIS = 0.5;
 
     private final int[] slots;

@@ -13,23 +13,27 @@ import org.jspecify.annotations.Nullable;
  * <p>Counting takes a few nanoseconds and never blocks; see {@link SlotCounters}. The thread that requests a reading
  * computes it from the counts without disturbing the counting threads.
  *
- * <p>Only one in seven commands is timed, because reading the clock twice costs more than all other measuring. Seven is
- * coprime to the periods of typical workloads.
+ * <p>Only one in seven commands is timed, because reading the clock twice costs more than all other measuring. Typical
+ * workloads do not repeat in multiples of seven commands, so the sample does not always hit the same kind of command.
  */
 public final class LoadMeter {
 
     private static final double FAST_SECONDS = 3;
     private static final double STEADY_SECONDS = 30;
-    /** A measurement window normally lasts about one second. A window shorter than this minimum is left open. */
+    /**
+     * The minimum length of a measurement interval, which normally lasts about one second. If a reading is requested
+     * sooner, the current interval continues.
+     */
     private static final long MIN_WINDOW_NANOS = 500_000_000L;
     /** Averages below this value are rounded to zero, which they would otherwise never reach. */
     private static final double NEGLIGIBLE = 1e-3;
 
     private static final int TIMED_ONE_IN = 7;
     /**
-     * The cap on the measured time of one command is this base plus {@link #MAX_NANOS_PER_BYTE} for each byte, which is
-     * several times the typical cost. A longer measurement means that the thread was preempted. On a busy machine,
-     * preemption lasts for milliseconds, which would dwarf the real cost and cause shards to be moved needlessly.
+     * The measured time of one command is capped at this value plus {@link #MAX_NANOS_PER_BYTE} for each byte of the
+     * command. The cap is several times the typical cost, so a longer measurement means that the thread was preempted.
+     * On a busy machine, preemption lasts for milliseconds, which would dwarf the real cost and cause shards to be
+     * moved needlessly.
      */
     private static final long MAX_NANOS = 10_000;
 
@@ -132,7 +136,8 @@ public final class LoadMeter {
         }
         untilTimed = TIMED_ONE_IN;
         owner = Thread.currentThread();
-        return nanoClock.getAsLong() | 1; // Never 0, which means that the command is not timed.
+        // The result must never be 0 here, because 0 means that the command is not timed.
+        return nanoClock.getAsLong() | 1;
     }
 
     /** Records that a command of the given size was applied. {@code begin} is the result of {@link #beginApply}. */
@@ -148,7 +153,7 @@ public final class LoadMeter {
     // ---- reading
 
     /**
-     * Closes the current measurement window if it is long enough, and returns the latest reading. The first call only
+     * Ends the current measurement interval if it is long enough, and returns the latest reading. The first call only
      * sets the baseline, because earlier counts come from replaying the log or loading a checkpoint. May be called from
      * any thread, and takes microseconds.
      *
@@ -208,8 +213,9 @@ public final class LoadMeter {
             most = inWindow[i] > inWindow[most] ? i : most;
         }
         int slot = present.first + most;
-        // The planner isolates a slot that carries more than half of the load, unless a single key causes that load.
-        // The per-slot rates are therefore withheld until the keys of that slot have been counted.
+        // If one slot carries more than half of the load, the load balancer moves that slot into its own shard, unless
+        // a single key causes the load. The balancer cannot tell these cases apart until the slot's keys have been
+        // counted, so the reading omits the per-slot rates until then.
         boolean keysUnknown = inWindow[most] > total / 2
                 && next != null
                 && next.watches(slot)
@@ -309,9 +315,11 @@ public final class LoadMeter {
     }
 
     /**
-     * Copies the rates of slots that came from another shard, so that the slots do not look idle at first. {@code from}
-     * is the meter of that shard's current or former replica on this node. Slots that this meter does not cover are
-     * ignored. May be called from any thread, but two meters must not adopt from each other at the same time.
+     * Copies the rates of slots that came from another shard, so that the slots do not look idle at first. Slots that
+     * this meter does not cover are ignored. May be called from any thread, but two meters must not copy from each
+     * other at the same time.
+     *
+     * @param from the meter of the other shard's current or former replica on this node
      */
     public void adopt(LoadMeter from, int firstSlot, int lastSlot) {
         MeterReading theirs = from.lastReading();
@@ -328,7 +336,7 @@ public final class LoadMeter {
         }
     }
 
-    /** Returns the reading of the last completed window. */
+    /** Returns the reading of the last completed measurement interval. */
     public synchronized MeterReading lastReading() {
         return reading;
     }
@@ -352,8 +360,8 @@ public final class LoadMeter {
     }
 
     /**
-     * Takes the given fraction of the averages that are not tracked per slot. The fraction is this meter's share of the
-     * operations.
+     * Sets the averages that are not tracked per slot to the fraction {@code part} of the averages of {@code other}.
+     * The fraction is the share of the operations that went to this meter's slots.
      */
     private synchronized void shareOf(LoadMeter other, double part) {
         steadyReads = other.steadyReads;
@@ -397,7 +405,10 @@ public final class LoadMeter {
         return moved;
     }
 
-    /** Clears the byte count, because the bytes of the current window are attributed to the parent shard. */
+    /**
+     * Clears the byte count for the child of a split. The bytes of the current measurement interval are attributed to
+     * the parent shard.
+     */
     private static long[] withoutBytes(long[] sums) {
         sums[sums.length - 1] = 0;
         return sums;

@@ -13,8 +13,8 @@ import java.util.List;
  * @param readBytesPerSecond the bytes of keys and values read per second
  * @param writeBytesPerSecond the bytes of commands applied per second
  * @param applyNanosPerSecond the time spent applying commands, in nanoseconds per second
- * @param slots the slots that have any load, in ascending order. The array is empty for one window when a slot has
- *     started to carry more than half of the load and its keys have not been counted yet.
+ * @param slots the slots that have any load, in ascending order. When a slot starts to carry more than half of the
+ *     load, the array is empty for one reading, until that slot's keys have been counted.
  * @param slotReads the reads per second of each element of {@code slots}
  * @param slotWrites the writes per second of each element of {@code slots}
  * @param hotKeys the most frequently used keys of the hot slots

@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the commands that change slot ownership (split, give and absorb) or that raise the shard's versions. Each of
- * these commands replaces the state machine's {@link AppliedState}. Methods must be called on the apply thread unless
- * stated otherwise.
+ * Applies the commands that split a shard, hand slots to another shard, or take over slots from another shard. Also
+ * applies the commands that make the versions of later writes jump ahead. Each of these commands replaces the state
+ * machine's {@link AppliedState}. Methods must be called on the apply thread unless stated otherwise.
  */
 final class OwnershipExecutor {
 
@@ -36,12 +36,15 @@ final class OwnershipExecutor {
         this.host = host;
     }
 
-    /** Returns the host that receives the child shards of splits. */
+    /** Returns the callback that creates the child replica when the shard splits. */
     SplitHost host() {
         return host;
     }
 
-    /** Sets the host that receives child shards. Must be called before the first entry is applied. */
+    /**
+     * Sets the callback that creates the child replica when the shard splits. Must be called before the first entry is
+     * applied.
+     */
     void onSplit(SplitHost newHost) {
         host = newHost;
     }
@@ -104,8 +107,8 @@ final class OwnershipExecutor {
         }
         present.system.feeds.divideBefore(slot);
         long offset = present.versionOffset;
-        // Replace the state first. A reader that finds that a slot has moved retries, and must then see the new
-        // ownership.
+        // Publish the new slot ownership before the store is divided. A reader that finds that its slot has left the
+        // store retries, and must then see the new ownership.
         machine.replaceState(new AppliedState(
                 split.epoch(),
                 owned.below(slot),
@@ -148,8 +151,8 @@ final class OwnershipExecutor {
         }
         present.system.feeds.divideBefore(give.last() + 1);
         boolean all = give.last() == owned.last();
-        // The given slots stay in the old store, and the kept slots move to a new store. Later commands therefore
-        // cannot modify the given slots by mistake.
+        // The slots that are handed over stay in the old store, and the slots that this shard keeps move to a new
+        // store. Later commands use only the new store, so they cannot modify the handed-over slots by mistake.
         ShardStore kept = all ? present.store.newEmpty(give.last(), give.last()) : present.store.split(give.last() + 1);
         SlotRanges left = all ? SlotRanges.NONE : owned.from(give.last() + 1);
         machine.replaceState(new AppliedState(
@@ -171,8 +174,8 @@ final class OwnershipExecutor {
     }
 
     /**
-     * Returns the result for an absorb command that is a duplicate or is invalid, or null if the slots should be
-     * absorbed.
+     * Checks a command that takes over slots from another shard. Returns null if the command should be applied, or the
+     * result to return if the command is a duplicate or is invalid.
      */
     private static @Nullable CommandResult resultIfSkipped(AppliedState present, OwnershipCommand.AbsorbSlots absorb) {
         SlotRanges owned = present.owned;
@@ -213,7 +216,8 @@ final class OwnershipExecutor {
         MergeChunk piece = absorb.piece();
         ShardStore wider = present.store.widen(absorb.last());
         long offset = Math.max(present.versionOffset, piece.versionFloor() - index);
-        // Readers keep seeing the old ownership until all entries of the chunk are stored.
+        // Publish the widened store together with the old slot ownership, so that readers cannot access the new slots
+        // until all their entries are stored.
         machine.replaceState(new AppliedState(
                 present.epoch, owned, wider, present.sessions, meter, present.versionOffset, null, present.system));
         long time = Math.max(now, piece.logTimeMillis());
@@ -269,8 +273,9 @@ final class OwnershipExecutor {
     }
 
     /**
-     * Raises the versions to at least the given time in microseconds. No log appends one entry per microsecond, so this
-     * value is larger than every version that was assigned before that time.
+     * Makes later versions at least as large as the time {@code millis}, expressed as microseconds since 1970. Versions
+     * grow by one per log entry, and no log appends one entry per microsecond. The new versions are therefore larger
+     * than every version that was assigned before that time.
      */
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
         long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);

@@ -18,10 +18,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers queries, concurrently with the apply thread. A value that has expired by the log time is absent. A value may
- * also have expired by the time of the read but not yet by the log time. A linearizable read then returns
- * {@link QueryResult.NeedsTime}, so that the expiry is recorded in the log first, and any other read reports the value
- * as absent. Queries that list or count keys use only the log time.
+ * Answers queries, concurrently with the apply thread.
+ *
+ * <p>Expiry is judged by the log time, which is the latest timestamp in the applied log entries. A value that has
+ * expired by the log time is absent. Queries that list or count keys use only the log time.
+ *
+ * <p>A read may find a value that has expired by the clock but not yet by the time recorded in the log. In that case a
+ * linearizable read returns {@link QueryResult.NeedsTime}, so that the caller first records the expiry in the log. Any
+ * other read reports the value as absent.
  */
 final class QueryExecutor {
 
@@ -165,8 +169,9 @@ final class QueryExecutor {
                 Timed<StoredValue> read = store.get(slot, key);
                 int size = sizeOf(key, read.value());
                 meter.read(slot, key, size);
-                // The limit is lower than for a single slot, because the caller can split keys of different slots into
-                // several queries.
+                // Each value counts four times, which makes the response limit lower than for keys of a single slot.
+                // The lower limit is acceptable because the caller can split keys of different slots into several
+                // queries.
                 left -= 4L * size;
                 if (left < 0) {
                     return TOO_LARGE;
@@ -192,8 +197,9 @@ final class QueryExecutor {
     }
 
     /**
-     * Appends the value to {@code values}, or null if the value is absent or has expired. Returns the log time that is
-     * needed to make an expiry permanent, or {@link #NO_TIME}.
+     * Appends the value to {@code values}, or appends null if the value is absent or has expired. If the value has
+     * expired by the clock but not yet by the time recorded in the log, returns the expiry time, to which the log must
+     * advance. Otherwise returns {@link #NO_TIME}.
      */
     private static long add(
             @Nullable StoredValue value, long logTimeMillis, long readTimeMillis, List<@Nullable StoredValue> values) {

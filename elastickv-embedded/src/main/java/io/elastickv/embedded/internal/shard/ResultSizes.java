@@ -5,9 +5,10 @@ import io.elastickv.embedded.internal.command.CommandResult.BatchDone;
 import io.elastickv.embedded.internal.command.CommandResult.Written;
 
 /**
- * Computes the sizes of results that carry values. These sizes determine which results a shard discards, so they must
- * depend only on the result and must never change. The heap sizes are those of a 64-bit JVM with compressed references,
- * rounded up.
+ * Computes the sizes of command results that contain stored values, such as the previous value of a key. A shard
+ * retains results to answer retries, and these sizes determine which results it discards. All replicas must discard the
+ * same results, so a size must depend only on the result and must never change between releases. The heap sizes are
+ * those of a 64-bit JVM with compressed references, rounded up.
  */
 final class ResultSizes {
 

@@ -3,19 +3,19 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.embedded.internal.command.Command;
 
 /**
- * Limits on the results that a shard retains in order to recognize retries. The limits are part of the replicated
- * state, so they are always equal on all replicas of a shard. A log starts with {@link #FIRST}, and a
- * {@link Command.LimitSessions} entry changes the limits.
+ * Limits on the command results that a shard retains in order to recognize retries. The limits are part of the
+ * replicated state, so they are always equal on all replicas of a shard. A new shard log starts with the limits
+ * {@link #FIRST}, and a {@link Command.LimitSessions} entry changes the limits.
  *
  * @param maxSessions the maximum number of sessions; above it, the least recently used session is closed
  * @param idleMillis the idle time, measured in log time, after which a session is closed
  * @param maxResultsPerSession the maximum span of sequence numbers per session; above it, the oldest results are
  *     discarded
- * @param maxPayloadBytes the maximum total size of the previous values in the results of all sessions; above it, the
- *     oldest results with values are discarded, but at least one is kept
- * @param maxHeapBytes the maximum heap size of all sessions, excluding previous values; above it, the results of the
- *     least recently used sessions are discarded. 0 disables this limit, and values are then counted without their
- *     object overhead.
+ * @param maxPayloadBytes the maximum total size of the keys' previous values that the results of all sessions contain.
+ *     Above this size, the oldest results with values are discarded, but at least one is kept.
+ * @param maxHeapBytes the maximum heap size of all sessions, excluding the keys' previous values. Above this size, the
+ *     results of the least recently used sessions are discarded. 0 disables this limit, and {@code maxPayloadBytes}
+ *     then counts values without their object overhead.
  */
 public record SessionLimits(
         int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes) {
@@ -27,8 +27,9 @@ public record SessionLimits(
     public static final SessionLimits FIRST = new SessionLimits(10_000, 3_600_000, 1 << 18, 64L << 20);
 
     /**
-     * The limits that leaders set. They suit a node with a dozen shards and a heap of only 256 MB. 8 MiB hold about
-     * 200,000 results, which covers the writes in flight from a dozen fully loaded nodes.
+     * The limits that a leader proposes for its shard. The limits suit a node with a dozen shards and a heap of only
+     * 256 MB. The heap limit of 8 MiB per shard holds about 200,000 results, which covers the writes in flight from a
+     * dozen fully loaded nodes.
      */
     public static final SessionLimits DEFAULTS = new SessionLimits(10_000, 3_600_000, 1 << 18, 8L << 20, 8L << 20);
 

@@ -4,8 +4,8 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results of one client session, stored in a ring buffer that is indexed by sequence number and starts at
- * {@link #floor}. Not thread-safe.
+ * The command results that a shard retains for one client session. The results are stored in a ring buffer that is
+ * indexed by sequence number and starts at the lowest retained sequence number, {@link #floor}. Not thread-safe.
  */
 final class SessionResults {
 
@@ -19,7 +19,7 @@ final class SessionResults {
     private static final int SEQUENCE_BYTES = 8;
     private static final int RESULT_BYTES = 32;
 
-    /** A result that carries values, with its position among all such results in the session table. */
+    /** A result that contains stored values, with its position in log order among all such results of the shard. */
     private record WithValues(CommandResult result, long order) {}
 
     /** Receives results. */
@@ -29,11 +29,17 @@ final class SessionResults {
         void visit(long sequence, CommandResult result, long payloadOrder);
     }
 
-    /** The capture period in which this instance was created or copied. See {@link SessionStore}. */
+    /**
+     * The number of snapshots that the {@link SessionStore} had taken when this instance was created or copied. If the
+     * store has taken another snapshot since, this instance may be shared and must be copied before a change.
+     */
     final int period;
 
     long lastUseMillis;
-    /** The results of smaller sequence numbers have been discarded. */
+    /**
+     * The lowest sequence number whose result may still be retained. The results of smaller sequence numbers have been
+     * discarded.
+     */
     long floor;
     /** The largest sequence number seen. */
     long last;
@@ -70,13 +76,19 @@ final class SessionResults {
         return new SessionResults(newPeriod, this);
     }
 
-    /** Returns the result for a sequence number, which must not be below the floor, or null if there is no result. */
+    /**
+     * Returns the result for a sequence number, or null if there is no result. The sequence number must be at least
+     * {@link #floor}, below which results have been discarded.
+     */
     @Nullable
     CommandResult get(long sequence) {
         return sequence <= last ? resultOf(ring[indexOf(sequence)]) : null;
     }
 
-    /** Stores the result for a sequence number, which must not be below the floor. */
+    /**
+     * Stores the result for a sequence number. The sequence number must be at least {@link #floor}, below which results
+     * have been discarded.
+     */
     void put(long sequence, CommandResult result, long payloadOrder) {
         widenTo(sequence);
         last = Math.max(last, sequence);
@@ -84,7 +96,10 @@ final class SessionResults {
         ring[indexOf(sequence)] = payloadOrder > 0 ? new WithValues(result, payloadOrder) : result;
     }
 
-    /** Discards the results below {@code newFloor} and passes them to the visitor. The floor must not decrease. */
+    /**
+     * Discards the results of all sequence numbers below {@code newFloor}, and passes them to the visitor.
+     * {@code newFloor} must not be lower than the current {@link #floor}.
+     */
     void raiseFloor(long newFloor, Visitor forgotten) {
         long end = Math.min(newFloor, last + 1);
         for (long sequence = floor; sequence < end; sequence++) {
@@ -109,7 +124,10 @@ final class SessionResults {
         return SESSION_BYTES + SEQUENCE_BYTES * (last - floor + 1) + (long) RESULT_BYTES * count;
     }
 
-    /** Returns the number of sequence numbers from the floor to the last one, including those without a result. */
+    /**
+     * Returns the number of sequence numbers from the lowest retained one to the highest one seen, including those
+     * without a result.
+     */
     long span() {
         return last - floor + 1;
     }

@@ -13,8 +13,9 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the sessions of a {@link SessionTable} and their results in least-recently-used order, and tracks their size.
- * Another thread may read the result of {@link #capture}, because a captured session is copied before it is modified.
+ * Stores the client sessions of a {@link SessionTable} and their results in least-recently-used order, and tracks their
+ * size. Another thread may read the snapshot that {@link #capture} returns, because a session that is part of a
+ * snapshot is copied before it is modified.
  */
 final class SessionStore {
 
@@ -36,13 +37,13 @@ final class SessionStore {
     }
 
     /**
-     * A reserved ID that represents all closed sessions together. Its time of last use is the latest of any closed
-     * session. No real session has this ID.
+     * The ID of a pseudo-session that stands for all closed sessions. The pseudo-session records only the latest time
+     * at which any closed session was used. No real session has this ID.
      */
     static final long CLOSED = 0;
 
     /**
-     * A session as of a capture. Immutable for as long as it can be read.
+     * A session as it was when a snapshot was taken. The session does not change while the snapshot can be read.
      *
      * @param id the session's ID, or {@link #CLOSED}
      * @param results the session's retained results
@@ -53,14 +54,17 @@ final class SessionStore {
     private final ValueResults values = new ValueResults();
 
     /**
-     * The latest log time at which any closed session was used, including sessions closed by shards that this shard
-     * received slots from.
+     * The latest log time at which any closed session was used. If this shard has received slots from other shards, the
+     * sessions that those shards closed count too.
      */
     private long lastClosedMillis;
 
     /** The total heap size of the sessions. */
     private long heapBytes;
-    /** Incremented by each capture. Results from an earlier period may be shared and must be copied before a change. */
+    /**
+     * The number of snapshots taken so far. Results that were created before the latest snapshot may be shared with
+     * that snapshot, and must be copied before a change.
+     */
     private int period;
 
     boolean isEmpty() {
@@ -178,8 +182,8 @@ final class SessionStore {
     }
 
     /**
-     * Records that a session last used at {@code lastUseMillis} was closed, so that it is not mistaken for a new
-     * session.
+     * Records that a session that is not in this store was closed, and was last used at {@code lastUseMillis}. A later
+     * command of that session is then not mistaken for the first command of a new session.
      */
     void closedElsewhere(long lastUseMillis) {
         lastClosedMillis = Math.max(lastClosedMillis, lastUseMillis);
@@ -208,7 +212,9 @@ final class SessionStore {
         return heapBytes;
     }
 
-    /** Captures all sessions, least recently used first. Takes a few nanoseconds per session. */
+    /**
+     * Returns a copy-on-write snapshot of all sessions, least recently used first. Takes a few nanoseconds per session.
+     */
     List<Captured> capture() {
         period++;
         List<Captured> captured = new ArrayList<>(sessions.size() + 1);
@@ -228,7 +234,9 @@ final class SessionStore {
     SessionStore copy() {
         List<Captured> all = capture();
         SessionStore copy = new SessionStore();
-        copy.period = period; // The shared results belong to an older period, so both stores copy them before a change.
+        // Both stores share the existing results. Taking over the snapshot count makes the new store treat those
+        // results as shared too, so each store copies them before a change.
+        copy.period = period;
         Map<Long, Session> byId = new HashMap<>();
         for (Captured captured : all) {
             Session session = copy.restore(captured);
@@ -248,8 +256,8 @@ final class SessionStore {
     }
 
     /**
-     * Adds a session that was captured from another store. Sessions must be restored in least-recently-used order,
-     * before any other operation.
+     * Adds a session from a snapshot of another store. Sessions must be restored in least-recently-used order, before
+     * any other operation.
      */
     @Nullable
     Session restore(Captured captured) {

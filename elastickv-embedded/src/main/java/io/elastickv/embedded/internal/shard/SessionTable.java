@@ -15,10 +15,11 @@ import org.jspecify.annotations.Nullable;
  * design follows D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), section 6.3. As in RIFL (C. Lee et al.,
  * SOSP 2015), a session may have many outstanding commands, which may arrive in any order.
  *
- * <p>After a slot has moved to this shard, a command may carry a session that the previous owner opened after the move.
- * This shard adopts the unknown session with its first command (ADR 0014). The exception is a session that may have
- * been closed, either here or by a shard that slots came from. That session is rejected, because its command may
- * already have been applied.
+ * <p>After a slot has moved to this shard, a command for that slot may use a client session that the slot's previous
+ * shard opened after the move. This shard does not know such a session, and normally adds it when its first command
+ * arrives (ADR 0014). However, an unknown session could also be one that was closed, either here or by a shard from
+ * which this shard received slots. If that is possible, the command is rejected, because it may already have been
+ * applied.
  *
  * <p>Every replica discards the same sessions and results at the same log position. Used on the apply thread only.
  */
@@ -137,8 +138,9 @@ final class SessionTable {
     }
 
     /**
-     * Discards results with values that exceed the payload limit. Their sequence numbers stay known, so a retry is not
-     * applied again and receives {@link CommandResult.OutcomeForgotten}.
+     * Discards the oldest results that contain values while the total size of the values exceeds the limit. The
+     * sequence numbers of those results stay known, so a retry is not applied again and receives
+     * {@link CommandResult.OutcomeForgotten}.
      */
     private void forgetValues() {
         sessions.replaceValues(limits.maxPayloadBytes(), FORGOTTEN);
@@ -154,7 +156,8 @@ final class SessionTable {
         if (!limits.countHeap() || sessions.heapBytes() <= limits.maxHeapBytes()) {
             return;
         }
-        long enough = limits.maxHeapBytes() - limits.maxHeapBytes() / 8; // Leaves room for the next commands.
+        // Go one eighth below the limit, to leave room for the next commands.
+        long enough = limits.maxHeapBytes() - limits.maxHeapBytes() / 8;
         for (Session session : sessions.all()) {
             if (session != present && session.results().span() > 0) {
                 sessions.raiseFloor(session, session.results().last + 1);
@@ -183,7 +186,9 @@ final class SessionTable {
         return sessions.heapBytes();
     }
 
-    /** Captures all sessions, least recently used first. Takes a few nanoseconds per session. */
+    /**
+     * Returns a copy-on-write snapshot of all sessions, least recently used first. Takes a few nanoseconds per session.
+     */
     List<Captured> capture() {
         return sessions.capture();
     }
@@ -196,7 +201,7 @@ final class SessionTable {
         return new SessionTable(limits, limitedByLog, sessions.copy());
     }
 
-    /** Converts captured sessions to the form that {@link #absorb} accepts. */
+    /** Converts a snapshot of sessions to the form in which a merge sends sessions to another shard. */
     static List<MergeChunk.Session> export(List<Captured> all) {
         List<MergeChunk.Session> exported = new ArrayList<>(all.size());
         for (Captured captured : all) {
@@ -212,12 +217,12 @@ final class SessionTable {
     /**
      * Merges the sessions of another shard into this table.
      *
-     * <p>If both shards know a session, their results are combined. The results never conflict, because only the owner
-     * of a command's slot applied the command.
+     * <p>If both shards know a session, their results are combined. The results never conflict, because each command
+     * was applied only by the shard that owned the command's slot.
      *
-     * <p>If only one shard knows a session, the other shard may have closed the session and discarded its results. If
-     * that other shard has closed any session that was not idle, the session is closed here too. Otherwise a retry
-     * could be applied a second time.
+     * <p>If one of the two shards does not know a session, that shard may have closed the session and discarded its
+     * results. Keeping the session open could then let a retry be applied a second time. The session is therefore
+     * closed if the shard that does not know it has recently closed any session that was still in use.
      *
      * @param nowMillis the log time, which must not be earlier than the other shard's log time
      */
@@ -262,8 +267,8 @@ final class SessionTable {
     }
 
     /**
-     * Adds a session that was captured from another table. Sessions must be restored in least-recently-used order,
-     * before any other operation.
+     * Adds a session from a snapshot of another table. Sessions must be restored in least-recently-used order, before
+     * any other operation.
      */
     void restore(Captured captured) {
         sessions.restore(captured);
@@ -274,7 +279,10 @@ final class SessionTable {
         sessions.restoreValues(this::sizeOf);
     }
 
-    /** Returns whether a result carries values, in which case it was given an order number when it was stored. */
+    /**
+     * Returns whether a result contains stored values. Such results are numbered in log order when they are retained,
+     * so that the oldest can be discarded first.
+     */
     static boolean carriesValues(CommandResult result) {
         return ResultSizes.ofValues(result) > 0;
     }

@@ -19,21 +19,34 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions file of a checkpoint, which is rewritten for every checkpoint. All numbers are varints.
+ * The file of a checkpoint that stores the client sessions. The file is rewritten for every checkpoint. All numbers are
+ * varints.
  *
  * <p>Version 2 starts with two sections that version 1 lacks:
  *
  * <ul>
  *   <li>A flag (0 or 1) for whether a log entry has set the {@link SessionLimits}, followed by the limits if it has.
- *   <li>The number of buffered merge chunk parts (see {@link ArrivingChunk}), followed by each part's length and bytes.
+ *   <li>The parts received so far of an incomplete data transfer in a merge (see {@link ArrivingChunk}): the number of
+ *       parts, followed by each part's length and bytes.
  * </ul>
  *
- * <p>The sessions follow, least recently used first. Each session consists of its ID, its time of last use, its floor,
- * its last sequence number minus the floor plus one, the number of results, and the results. The ID 0 represents all
- * closed sessions, and only its time of last use is meaningful.
+ * <p>The sessions follow, least recently used first. The ID 0 represents all closed sessions, and only its time of last
+ * use is meaningful. Each session consists of:
  *
- * <p>Each result consists of its sequence number minus the floor, its order number among the results that carry values
- * (0 if it carries none), its length, and its {@link ResultCodec} encoding.
+ * <ul>
+ *   <li>the session's ID and its time of last use;
+ *   <li>the lowest sequence number whose result has not been discarded, called the floor;
+ *   <li>the count of sequence numbers from that lowest number to the highest number seen, inclusive;
+ *   <li>the number of results, followed by the results.
+ * </ul>
+ *
+ * <p>Each result consists of:
+ *
+ * <ul>
+ *   <li>the result's sequence number, relative to the session's lowest retained sequence number;
+ *   <li>the result's position in log order among the results that contain stored values, or 0 if it contains none;
+ *   <li>the length of the result's {@link ResultCodec} encoding, followed by the encoding.
+ * </ul>
  */
 final class SessionsPart implements CheckpointSource.Part {
 
@@ -114,7 +127,8 @@ final class SessionsPart implements CheckpointSource.Part {
             results += 1 + write(all.get(next++), out);
         }
         boolean more = next < all.size();
-        // A closed capture empties the session list, which must not be mistaken for the end of the data.
+        // Closing the snapshot concurrently empties the session list, which would look like the end of the data. Fail
+        // in that case instead of writing an incomplete file.
         owner.checkAlive();
         if (!more) {
             release();

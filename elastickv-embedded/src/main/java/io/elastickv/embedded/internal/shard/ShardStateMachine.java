@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * The replicated state machine of a shard. The outcome of {@link #apply} depends only on the entry and the entries
  * before it. A single thread applies entries, and any number of threads may run queries concurrently.
  *
- * <p>The state machine's clock is the log time, which is the largest timestamp of all envelopes applied so far. Only
- * the log time determines whether a key has expired when a command is applied. Every command treats an expired key as
+ * <p>The state machine's clock is the log time, which is the largest timestamp of all commands applied so far. Only the
+ * log time determines whether a key has expired when a command is applied. Every command treats an expired key as
  * absent.
  */
 public final class ShardStateMachine implements StateMachine, AutoCloseable {
@@ -57,7 +57,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     private volatile AppliedState state;
 
     private final CaptureBound captureBound =
-            // A backup captures all shards at once, so the total is bounded as well.
+            // Limits the memory that a copy-on-write view may use for modified entries. The limit starts at a small
+            // part of the heap, because a backup opens a view of every shard at once. The limit grows to at most a
+            // quarter of the heap if views exceed it.
             new CaptureBound(
                     Math.min(CAPTURE_BYTES, Runtime.getRuntime().maxMemory() / 16),
                     Runtime.getRuntime().maxMemory() / 4);
@@ -69,7 +71,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * Creates a state machine to which no entry has been applied.
      *
      * @param shardId the ID of the shard
-     * @param epoch the ownership epoch, which is included in results for slots that the shard does not own
+     * @param epoch the ownership epoch, a number that grows whenever the shard's slots change; the shard returns it
+     *     when it rejects a request for a slot that it does not own
      * @param owned the slots of the shard
      * @param store an empty store; the state machine takes ownership of it and closes it
      * @param limits the session limits that apply until a log entry sets others; must be equal on all replicas
@@ -103,8 +106,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Sets the host that receives the child shards of splits. Must be called before the first entry is applied. A child
-     * starts with the same host.
+     * Sets the callback that creates the child replica when this shard splits. Must be called before the first entry is
+     * applied. A child starts with the same callback.
      */
     public void onSplit(SplitHost host) {
         ownership.onSplit(host);
@@ -134,7 +137,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
             return result;
         } catch (RuntimeException | Error e) {
             present.store.fail(e);
-            state.store.fail(e); // The command may have replaced the state before it failed.
+            // The command may have replaced the state before it failed, so mark the current store as failed too.
+            state.store.fail(e);
             throw e;
         }
     }
@@ -210,17 +214,18 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Finds the entries that must still be moved into separate buckets after a split, for both this shard and its
-     * children. No entry is moved before this search has finished, so a delay costs memory. Takes about a microsecond
-     * per entry, and may be called from any thread that is allowed to block.
+     * Finds the entries that must still be moved after a split, for both this shard and its children. A split initially
+     * leaves the parent and the child sharing a storage bucket, and {@link #moveSplitEntries} later moves the entries
+     * into separate buckets. No entry is moved before this search has finished, so delaying the search costs memory.
+     * Takes about a microsecond per entry, and may be called from any thread that is allowed to block.
      */
     public void findEntriesToMove() {
         state.store.findEntriesToMove();
     }
 
     /**
-     * Moves some of the entries that a split left in shared buckets. Call this method on the apply thread when it is
-     * idle. On a busy shard, each command moves a few entries instead.
+     * Moves some entries out of the storage buckets that the parent and the child of a split still share. Call this
+     * method on the apply thread when it is idle. On a busy shard, each command moves a few entries instead.
      *
      * @param entries the maximum number of entries to move; each takes one or two microseconds
      * @return whether more entries remain
@@ -239,39 +244,43 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Returns the child shards whose state can be recovered only from this shard's log. While there are any, a
-     * checkpoint of this shard that includes their splits must not take effect, and this replica's data must not be
-     * deleted. May be called from any thread.
+     * Returns the child shards whose state can so far be recovered only by replaying their splits from this shard's
+     * log. While the set is not empty, those log entries must be preserved. This replica's data must therefore not be
+     * deleted, and a checkpoint that covers one of those splits must not take effect. May be called from any thread.
      */
     public Set<Integer> unsafeChildren() {
         return ownership.unsafeChildren();
     }
 
     /**
-     * Captures the current state for a checkpoint. Must be called on the apply thread, and takes microseconds. Only one
-     * capture can be open at a time.
+     * Opens a copy-on-write view of the current state, from which a checkpoint can be written. Must be called on the
+     * apply thread, and takes microseconds. Only one view can be open at a time.
      *
-     * @throws IllegalStateException if the previous capture has not been closed
+     * @throws IllegalStateException if the previous view has not been closed
      */
     public StateCapture beginCapture() {
         return beginCapture(captureBound);
     }
 
-    /** Returns whether a capture is open, which prevents another capture. Must be called on the apply thread. */
+    /**
+     * Returns whether a copy-on-write view of the state is open, which prevents opening another view. Must be called on
+     * the apply thread.
+     */
     public boolean isCapturing() {
         return state.isCapturing();
     }
 
     /**
-     * Fails the open capture, if there is one. Must be called on the apply thread, or after that thread has stopped.
+     * Makes the open copy-on-write view of the state fail, if there is one. Must be called on the apply thread, or
+     * after that thread has stopped.
      */
     public void endCapture(String why) {
         state.endCapture(why);
     }
 
     /**
-     * Like {@link #beginCapture()}, but the capture fails if the modified entries that it must preserve exceed
-     * {@code bound}.
+     * Like {@link #beginCapture()}, but with a given memory limit. The copy-on-write view fails if the old versions of
+     * modified entries that it must preserve exceed {@code bound}.
      */
     public StateCapture beginCapture(CaptureBound bound) {
         return state.beginCapture(appliedIndex.getPlain(), bound);
@@ -298,8 +307,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     /**
      * Replaces the current state with a loaded state. Must be called on the apply thread. A concurrent query sees
-     * either the old or the new state. A capture of the old state fails, and a separate thread frees the old state
-     * after its readers have finished.
+     * either the old or the new state. An open copy-on-write view of the old state fails. A separate thread frees the
+     * old state after its readers have finished.
      *
      * @throws IllegalArgumentException if the loaded state is not ahead of the applied index
      */
@@ -338,8 +347,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Discards a store that no state uses. A capture of the store fails, and a separate thread frees the store after
-     * its readers have finished.
+     * Discards a store that no state uses. An open copy-on-write view of the store fails. A separate thread frees the
+     * store after its readers have finished.
      */
     void discard(ShardStore store, String why) {
         discard(store, why, this::inBackground);
@@ -379,8 +388,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Returns whether the leader should propose a {@link Command.LimitSessions}. That is the case if different limits
-     * apply, or if idle sessions remain because no write has closed them. Must be called on the apply thread.
+     * Returns whether the leader should propose a {@link Command.LimitSessions}. The command is needed if the shard's
+     * session limits differ from {@code limits}. The command is also needed to close idle sessions if no write has
+     * closed them. Must be called on the apply thread.
      */
     public boolean wantsLimits(SessionLimits limits, long nowMillis) {
         SessionTable sessions = state.sessions;
@@ -394,36 +404,41 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         return state.sessions.heapBytes() + state.sessions.payloadBytes();
     }
 
-    /** Captures the sessions. Must be called on the apply thread, but any thread may call the returned supplier. */
+    /**
+     * Takes a snapshot of the client sessions and returns a supplier of that snapshot. Must be called on the apply
+     * thread, but any thread may call the returned supplier.
+     */
     public Supplier<List<MergeChunk.Session>> sessions() {
         List<SessionStore.Captured> captured = state.sessions.capture();
         return () -> SessionTable.export(captured);
     }
 
     /**
-     * Reads the merge chunk of the slots that were handed over in {@code epoch}. May be called from any thread that is
-     * allowed to block.
+     * Reads the data of the slots that this shard has handed to another shard in a merge. May be called from any thread
+     * that is allowed to block.
      *
+     * @param epoch the ownership epoch that identifies the handover
      * @param sessions the sessions to include; see {@link #sessions}
-     * @return the chunk, or null if the shard stores no slots that were handed over in that epoch
+     * @return the data, or null if the shard stores no slots from that handover
      */
     public @Nullable MergeChunk readGiven(long epoch, List<MergeChunk.Session> sessions) {
         AppliedState present = state;
         GivenChunk given = present.given;
-        // Use the current log time rather than the time of the handover, because sessions may have been closed since.
+        // The chunk carries the current log time rather than the time of the handover. Sessions may have been closed
+        // since the handover, and the log time must not be older than the sessions that are sent with it.
         return given == null || given.slots().epoch() != epoch
                 ? null
                 : given.read(present.store.logTimeMillis(), sessions);
     }
 
     /**
-     * Determines how many of the shard's first slots fit into a merge chunk of about {@code bytes}. May be called from
-     * any thread that is allowed to block.
+     * Determines how many of the shard's lowest slots a merge can move in one chunk of about {@code bytes} bytes. May
+     * be called from any thread that is allowed to block.
      *
      * @param upTo the last slot to consider
-     * @param mostBytes the size limit for a first slot that alone exceeds {@code bytes}
-     * @return the last slot that fits; the slot before the first slot if the first slot alone exceeds
-     *     {@code mostBytes}; or -1 if the shard owns no slots
+     * @param mostBytes the larger size limit that applies to a chunk that consists of the first slot alone
+     * @return the last slot that fits. If not even the first slot fits, the result is the number of the first slot
+     *     minus one. If the shard owns no slots, the result is -1.
      */
     public int measure(int upTo, long bytes, long mostBytes) {
         return read(present -> present.owned.isEmpty()
@@ -508,7 +523,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
             try {
                 return read.apply(present);
             } catch (SlotMovedException e) {
-                // The state with the new ownership is already published, or will be in a moment.
+                // The slot has left this state's store, so retry. The state with the new slot ownership is already
+                // published, or will be in a moment.
                 LOG.trace("shard {}: {}", shardId, e.getMessage());
                 Thread.onSpinWait();
             } catch (StorageException e) {

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Monotonic read and write counters for a range of slots. The apply thread counts in its own arrays without atomic
  * instructions. Other threads share a few striped arrays, selected by thread ID, so that two threads that read the same
- * slot rarely contend for a cache line. A stripe is allocated on first use, which never happens for most shards.
+ * slot rarely contend for a cache line. A stripe is allocated on first use, and most shards never need one.
  *
- * <p>A split copies thousands of counters while callers wait, probably in code that the JIT has not compiled. The
- * counters are therefore copied with bulk array copies.
+ * <p>A shard split copies thousands of counters while requests wait. Splits are rare, so the JIT has probably not
+ * compiled that code, and a loop would be slow. The counters are therefore copied with bulk array copies.
  */
 final class SlotCounters {
 
@@ -40,7 +40,7 @@ final class SlotCounters {
     /** Counts reads on the apply thread. */
     void ownRead(int slot, int count, long bytes) {
         int at = slot - first;
-        if (at >= 0 && at < size) { // Otherwise the slot has just moved to another shard.
+        if (at >= 0 && at < size) { // A slot outside the range has just moved to another shard, and is not counted.
             add(ownReads, at, count);
             add(ownReads, size + GAP, bytes);
         }

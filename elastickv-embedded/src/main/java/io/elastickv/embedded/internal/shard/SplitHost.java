@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.command.OwnershipCommand;
 @FunctionalInterface
 public interface SplitHost {
 
-    /** A host that does not support splits. Applying a split with this host fails the replica. */
+    /** An implementation that does not support splits. Applying a split with this implementation fails the replica. */
     SplitHost NONE = (parent, split, child) -> {
         child.close();
         throw new IllegalStateException(
@@ -21,13 +21,15 @@ public interface SplitHost {
      * including during a replay of the log. Must not block. An exception fails the parent's replica.
      *
      * <p>The child's {@link ShardStateMachine#appliedIndex} is the index of the split in the parent's log. The child's
-     * own log starts after that index, with the term {@link #FIRST_TERM}, so versions and session IDs continue to grow
-     * from the parent's values. After this method returns, another thread may apply entries to the child, provided that
-     * the child is safely published to that thread. The host owns the child and must close it.
+     * own log starts after that index, with the term {@link #FIRST_TERM}. Versions and session IDs are derived from log
+     * indexes, so they continue to grow from the parent's values.
      *
-     * <p>The host must call {@link ShardStateMachine#childIsSafe} on {@code parent} once the child does not depend on
-     * the parent's log. That is the case when the child's first checkpoint is durable, or when this node has no replica
-     * of the child.
+     * <p>The implementation owns the child and must close it. After this method returns, another thread may apply
+     * entries to the child, provided that the child is safely published to that thread.
+     *
+     * <p>Once the child can be recovered without the parent's log, the implementation must call
+     * {@link ShardStateMachine#childIsSafe} on {@code parent}. That is the case when the child's first checkpoint is
+     * durable, or when this node has no replica of the child.
      *
      * @param parent the parent, which keeps the slots below the split point
      * @param split the split command, with the child's ID, epoch and members
@@ -36,8 +38,8 @@ public interface SplitHost {
     void split(ShardStateMachine parent, OwnershipCommand.SplitShard split, ShardStateMachine child);
 
     /**
-     * Notifies the host that the shard's slots or epoch have changed other than by a split. Called on the apply thread,
-     * including during a replay. Must not block or throw.
+     * Reports that the shard's slots or its ownership epoch (the version of its slot assignment) have changed other
+     * than by a split. Called on the apply thread, including during a replay. Must not block or throw.
      */
     default void ownerChanged(ShardStateMachine shard) {}
 

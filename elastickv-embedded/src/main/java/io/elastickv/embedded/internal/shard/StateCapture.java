@@ -10,9 +10,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy-on-write view of a shard's state as of the start of the capture. The apply thread continues, and preserves the
- * old version of each entry that it modifies until that entry has been written. If the preserved entries grow too large
- * or the state is replaced, the capture fails and its memory is freed.
+ * A copy-on-write view of a shard's state at one log index, called a capture. The apply thread continues while the view
+ * is written to disk. When the apply thread modifies an entry that has not been written yet, it preserves the old
+ * version for the view. If the preserved entries grow too large or the state is replaced, the view fails and its memory
+ * is freed.
  */
 public final class StateCapture implements CheckpointSource, AutoCloseable {
 
@@ -27,11 +28,12 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
     private final List<Part> parts = new ArrayList<>();
 
     /**
-     * Creates a capture.
+     * Creates a copy-on-write view.
      *
      * @param limits the session limits that a log entry has set, or null if none has
-     * @param arriving the buffered parts of a merge chunk
-     * @param givenStore the capture of the slots in {@code given}, or null if no slots were handed over
+     * @param arriving the parts received so far of an incomplete data transfer in a merge
+     * @param givenStore the view of the slots in {@code given}, which were handed to another shard, or null if there
+     *     are no such slots
      */
     StateCapture(
             long index,

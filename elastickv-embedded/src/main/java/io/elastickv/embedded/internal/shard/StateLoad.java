@@ -76,7 +76,8 @@ public final class StateLoad implements AutoCloseable {
     }
 
     /**
-     * Returns the loader for a file. Each file holds one bucket of one store, so no file mixes owned and given slots.
+     * Returns the loader for a file. The slots that the shard owns and the slots that it has handed to another shard
+     * are in separate stores. Each file holds one bucket of one store, so a single loader handles the whole file.
      */
     private StoreLoader loaderOf(CheckpointFile file) {
         GivenSlots away = manifest.given();

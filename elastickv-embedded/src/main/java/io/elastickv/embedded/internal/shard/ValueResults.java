@@ -6,7 +6,10 @@ import java.util.LinkedHashMap;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 
-/** An index of the results that carry values, across all sessions of a table, in log order. Not thread-safe. */
+/**
+ * An index of the retained command results that contain stored values, across all client sessions of a shard. The index
+ * is in log order, so that the oldest of these results can be discarded first. Not thread-safe.
+ */
 final class ValueResults {
 
     private record Key(long sessionId, long sequence) {}

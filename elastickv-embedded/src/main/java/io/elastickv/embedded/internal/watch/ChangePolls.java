@@ -35,10 +35,16 @@ public final class ChangePolls {
 
     static final long RETRY_NANOS = 100_000_000L;
 
-    /** A shard holds a poll for up to a second, so polls cannot use the application's request timeout. */
+    /**
+     * The timeout of a poll. A shard delays its response for up to a second while it waits for changes, so polls cannot
+     * use the application's request timeout, which may be shorter.
+     */
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Is notified once: of new changes, of a cursor that is too old, or of the node's shutdown. */
+    /**
+     * The callbacks of a subscriber that waits for a poll. The subscriber is notified once, when there are new changes,
+     * when its cursor is too old, or when the node shuts down.
+     */
     record Receiver(BooleanSupplier wanted, Consumer<Changes> answer, Consumer<Throwable> end) {}
 
     private record Place(UUID watch, List<CursorRange> ranges) {}
@@ -48,7 +54,10 @@ public final class ChangePolls {
     private final Supplier<String> clusterId;
     private final Map<Place, List<Receiver>> polls = new HashMap<>();
 
-    /** Whether a subscriber has waited for the cluster in vain since a cursor was last obtained. */
+    /**
+     * True if a new subscriber has timed out while waiting for the cluster. The flag is cleared when any watch obtains
+     * a cursor from the cluster again.
+     */
     private volatile boolean waitTimedOut;
 
     /** @param listeners the executor that calls the subscribers */

@@ -28,10 +28,16 @@ import org.slf4j.LoggerFactory;
 final class ChangeStream<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeStream.class);
 
-    /** A poll is divided when its shard splits, but polls are never merged. All polls restart after this time. */
+    /**
+     * The time after which all polls are restarted, with one poll for each current shard. A poll is divided when its
+     * shard splits, but polls are never joined, so their number would otherwise only grow.
+     */
     private static final long REGROUP_NANOS = 600_000_000_000L;
 
-    /** All polls also restart after this many divisions, because each merge chunk divides a poll. */
+    /**
+     * All polls are also restarted after this many polls have been divided. A merge moves slots in many chunks, and
+     * each chunk divides a poll.
+     */
     private static final int REGROUP_DIVISIONS = 8;
 
     private final ChangePolls polls;
@@ -43,7 +49,10 @@ final class ChangeStream<K, V> {
     /** The position after the last delivered change. */
     private Cursor cursor;
 
-    /** The progress of sending the state. Null except between RESET and SYNCED. */
+    /**
+     * The progress of sending all current entries to the subscriber after a reset. Null except between the RESET and
+     * SYNCED events.
+     */
     private @Nullable StateProgress state;
 
     /** Identifies the current set of requests. Replacing the object discards the responses that are in flight. */
@@ -129,8 +138,9 @@ final class ChangeStream<K, V> {
             delivery.add(part.changes(), change -> event(change, part.next()), () -> {
                 cursor = cursor.with(part.next());
                 if (part.next().last() == reached) {
-                    // A subscriber that is faster than its polls needs large responses to keep up. For a slower
-                    // subscriber, large responses would only occupy memory.
+                    // Request a large response if the subscriber consumed these changes in less time than the poll
+                    // took, because the polls then limit the throughput. For a slower subscriber, large responses would
+                    // only occupy memory.
                     poll(first, reached, System.nanoTime() - arrivedNanos < arrivedNanos - requestedNanos);
                 }
                 markIfSynced();
@@ -156,7 +166,10 @@ final class ChangeStream<K, V> {
         return new Change<>(Change.Kind.PUT, decoder.key(key), decoder.value(key, value), version, shownCursor());
     }
 
-    /** Returns the cursor for an event. Until the state is complete, resuming from that cursor causes a reset. */
+    /**
+     * Returns the cursor to attach to an event. While the current entries are still being sent after a reset, the
+     * result is a cursor that causes another reset if a subscriber resumes from it.
+     */
     private Cursor shownCursor() {
         return state == null ? cursor : new Cursor("", cursor.watch(), List.of());
     }
@@ -188,7 +201,10 @@ final class ChangeStream<K, V> {
         } else if (progress.isStepDue(source.slot())) {
             pollEachShard(progress.endStep(source.slot()), source.slot() - 1);
             retry(this::now, later -> {
-                // A slot can skip the changes before the later cursor only if its keys are listed after that cursor.
+                // Advance the cursor of the slots whose entries have not been sent yet, because those entries will
+                // include the changes up to the later cursor. This is correct only for slots whose keys are listed
+                // after the later cursor was obtained. An older key list would lack the keys that were created in
+                // between.
                 int first = EntryPage.nextRelistableSlot(source.slot());
                 later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
                 sendState(progress, first < KeySlot.COUNT ? source.relistedFrom(first) : source);

@@ -7,7 +7,10 @@ public interface Decoder<K, V> {
     /** Returns keys and values unchanged. */
     Decoder<Bytes, Bytes> RAW = new Raw(true);
 
-    /** Like {@link #RAW}, but omits the state after a reset. Used by caches, which only remove changed keys. */
+    /**
+     * Like {@link #RAW}, but the subscriber does not receive the current entries after a reset. Used by caches, which
+     * only remove changed keys.
+     */
     Decoder<Bytes, Bytes> INVALIDATIONS = new Raw(false);
 
     /** A decoder that returns the stored bytes. */
@@ -27,6 +30,6 @@ public interface Decoder<K, V> {
 
     V value(Bytes storeKey, Bytes value);
 
-    /** Returns whether the current state is sent after a reset. */
+    /** Returns whether the subscriber receives all current entries after a reset. */
     boolean wantsState();
 }

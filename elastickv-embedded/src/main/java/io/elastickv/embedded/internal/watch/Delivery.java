@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Delivery<T> implements Flow.Subscription {
     /**
-     * Creates each event on delivery. {@code then} fetches more only after the last event, which provides
+     * A sequence of events, each of which is created from its source only when it is delivered. The action
+     * {@code then}, which fetches more events, runs only after the last event has been delivered. This provides
      * back-pressure.
      */
     private record Batch<S, T>(Iterator<S> sources, Function<S, T> event, Runnable then) {
@@ -38,8 +39,10 @@ final class Delivery<T> implements Flow.Subscription {
     private volatile Flow.@Nullable Subscriber<? super T> subscriber;
 
     /**
-     * @param unreadable is called instead of the subscriber if an event cannot be decoded; throwing ends the
-     *     subscription
+     * Creates a delivery.
+     *
+     * @param unreadable is called instead of the subscriber if an event cannot be decoded; if it throws an exception,
+     *     the subscription ends
      */
     Delivery(Executor executor, Consumer<? super CodecException> unreadable, Flow.Subscriber<? super T> subscriber) {
         this.unreadable = unreadable;
@@ -129,7 +132,8 @@ final class Delivery<T> implements Flow.Subscription {
     public void request(long more) {
         submit(() -> {
             if (more <= 0) {
-                throw new IllegalArgumentException("request(" + more + "): must be positive (rule 3.9)");
+                throw new IllegalArgumentException(
+                        "request(" + more + "): must be positive (Reactive Streams rule 3.9)");
             }
             demand = demand + more < 0 ? Long.MAX_VALUE : demand + more;
         });

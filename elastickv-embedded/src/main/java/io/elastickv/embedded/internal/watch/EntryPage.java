@@ -45,8 +45,9 @@ public record EntryPage(
         CompletableFuture<EntryPage> read(Store store);
 
         /**
-         * Returns a source that uses no key listed so far in {@code firstSlot} or a higher slot. The new source
-         * therefore also finds the keys that have been created in those slots before this call.
+         * Returns a source that lists the keys of {@code firstSlot} and all higher slots again, instead of using a list
+         * that was read earlier. The new source therefore also finds the keys that were created in those slots before
+         * this call.
          *
          * @param firstSlot a result of {@link EntryPage#nextRelistableSlot} for this source's slot
          */
@@ -64,8 +65,8 @@ public record EntryPage(
     }
 
     /**
-     * Reads the values of keys that are already listed. The sizes of the values are unknown, so pages grow while they
-     * are small, and shrink to one key after a failure.
+     * Reads the values of keys that a scan has already listed. The sizes of the values are not known in advance. The
+     * number of keys per page therefore grows while the pages stay small, and drops to one after a failed read.
      *
      * @param keys at least one key, in scan order
      * @param count the number of keys to read for the next page
@@ -116,9 +117,9 @@ public record EntryPage(
     }
 
     /**
-     * Returns the first slot of the storage bucket after the one that contains {@code slot}. Within a bucket, a replica
-     * may answer a scan from a key list that it created for an earlier page. At the start of a bucket, the replica
-     * always lists the keys again.
+     * Returns the first slot after {@code slot} at which a scan is certain to see a fresh list of keys. That is the
+     * first slot of the next storage bucket, where a bucket is a fixed range of slots that are stored together. Within
+     * a bucket, a replica may answer a scan from a key list that it created for an earlier page.
      */
     static int nextRelistableSlot(int slot) {
         int bucketSlots = StorageOptions.DEFAULTS.slotsPerBucket();
@@ -135,7 +136,10 @@ public record EntryPage(
         return indexed(new SlotQuery.Entries(slots.first(), new byte[0], slots.last(), prefix, detail));
     }
 
-    /** Returns the source of the first page of any keys. A prefix that is not a map's requires a scan of the store. */
+    /**
+     * Returns the source of the first page of the selected keys. If the selector is a prefix that does not belong to a
+     * map, reading the pages scans the whole store.
+     */
     static @Nullable Source of(KeySelector keys) {
         if (keys.exact()) {
             return listed(keys, List.of(UnsafeBytes.wrap(keys.bytes())), 1, null);

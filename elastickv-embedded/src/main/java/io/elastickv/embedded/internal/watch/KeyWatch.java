@@ -117,7 +117,11 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
         return new KeyWatch<>(this, new Options<>(options.start, executor, options.unreadable, options.listenerErrors));
     }
 
-    /** Returns this watch if the cluster serves its keys, or else a watch that starts with a reset without blocking. */
+    /**
+     * Returns a watch that does not wait for an unavailable cluster when a subscriber starts. If this node knows a
+     * leader for every shard of the watched keys, the result is this watch. Otherwise the result is a watch that starts
+     * with a RESET event.
+     */
     public Watch<K, V> withoutWaitingForCluster() {
         return polls.isServing(keys) ? this : withState();
     }
@@ -132,10 +136,12 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     }
 
     /**
-     * Returns the cursor for a subscriber that starts at the time of its subscription. If the cluster is unavailable,
-     * writes can happen before the watch is registered, so the subscriber must start with a reset. Waiting avoids that
-     * reset when the cluster is about to form. Only the first subscriber of an outage waits, so that an application
-     * with many listeners starts within one request timeout.
+     * Returns the cursor for a subscriber that wants all changes from the time of its subscription.
+     *
+     * <p>If the cluster is unavailable, the watch cannot be registered yet and could miss writes. The subscriber must
+     * then start with a RESET event. To avoid that reset when the cluster is about to form, this method waits for up to
+     * one request timeout. Only the first subscriber of an outage waits, so that an application with many listeners is
+     * not delayed once for each listener.
      */
     private Cursor initialCursor() {
         String reason = "the cluster is still unavailable";

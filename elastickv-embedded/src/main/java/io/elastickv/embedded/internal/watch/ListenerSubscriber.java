@@ -12,7 +12,10 @@ final class ListenerSubscriber<K, V> implements Flow.Subscriber<Change<K, V>> {
     private final @Nullable BiConsumer<? super Change<K, V>, ? super Exception> listenerErrors;
     private final BiConsumer<@Nullable Change<K, V>, Throwable> onEnd;
 
-    /** The event that is being delivered. The field keeps the event if the listener's failure ends the subscription. */
+    /**
+     * The event that is being delivered. If the listener throws an exception that ends the subscription, the field
+     * keeps the event so that the failure can be reported together with it.
+     */
     private @Nullable Change<K, V> current;
 
     /**

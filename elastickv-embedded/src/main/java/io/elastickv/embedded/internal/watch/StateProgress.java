@@ -10,24 +10,37 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tracks how much of the state has been sent after a reset. The state is sent in steps, each of which covers a range of
- * slots. The changes of completed steps are delivered in the meantime. The history therefore only has to last for two
- * steps, not for the whole state.
+ * Tracks how many of the current entries a watch's subscriber has received after a reset. The entries are sent in
+ * steps, each of which covers a range of slots. As soon as a step is complete, new changes in its slots are delivered
+ * too. A shard therefore has to retain its recent changes only for the duration of two steps, not until all entries
+ * have been sent.
  */
 final class StateProgress {
-    /** The minimum number of slots in a step. Each step adds a poll, so there are at most 64 polls. */
+    /**
+     * The minimum number of slots whose entries are sent in one step. Each completed step starts a long poll for the
+     * changes in its slots, and this minimum limits the number of steps to 64.
+     */
     private static final int STEP_SLOTS = 256;
 
-    /** The minimum size of a step, which should be smaller than the history of a shard. */
+    /**
+     * The minimum number of bytes that are sent in one step. A step should be smaller than the history of changes that
+     * a shard retains.
+     */
     private static final long STEP_BYTES = 256 << 10;
 
-    /** The same overhead that the history counts for each change. */
+    /**
+     * The bytes that each entry adds to the size of a step, in addition to its value. A shard's history of changes
+     * counts the same overhead for each change.
+     */
     private static final int ENTRY_OVERHEAD_BYTES = 256;
 
-    /** Counted for each page, because reading an empty page also takes time. */
+    /** The bytes that each page adds to the size of a step, because even reading an empty page takes time. */
     private static final int PAGE_OVERHEAD_BYTES = 4 << 10;
 
-    /** The keys that were omitted from the state and whose changes have not been delivered yet. */
+    /**
+     * The keys whose entries were not sent because they changed after the cursor, and whose changes have not been
+     * delivered yet.
+     */
     private final Set<Bytes> missing = new HashSet<>();
 
     private int firstOfStep;
