@@ -15,6 +15,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
+import io.elastickv.api.internal.SlotTags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

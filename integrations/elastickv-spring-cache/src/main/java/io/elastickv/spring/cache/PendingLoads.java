@@ -12,6 +12,7 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.PutOptions;
+import io.elastickv.api.internal.SlotTags;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;

@@ -1,4 +1,4 @@
-package io.elastickv.jcache;
+package io.elastickv.api.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -7,14 +7,14 @@ import io.elastickv.api.KeySlot;
 import java.util.UUID;
 
 /** Derives a short key in the same slot as another key, so that one atomic batch can change both keys. */
-final class SlotTags {
+public final class SlotTags {
     /** For each slot, the smallest positive number whose decimal text belongs to that slot. */
     private static final int[] TAGS = findTags();
 
     private SlotTags() {}
 
     /** Returns a hash tag for the slot of {@code storeKey}, followed by a digest of {@code storeKey}. */
-    static String companionOf(Bytes storeKey) {
+    public static String companionOf(Bytes storeKey) {
         return "{" + TAGS[KeySlot.of(storeKey)] + "}" + UUID.nameUUIDFromBytes(storeKey.toByteArray());
     }
 
