@@ -15,8 +15,9 @@ final class Applying {
 
     private static final int MAX_ENTRIES_PER_ITERATION = 1024;
     /**
-     * The maximum number of entries that a lagging replica reads from the log at once. The limit is lower because no
-     * request waits for this replica, whereas other groups share its event loop.
+     * The maximum number of entries that a lagging replica reads from the log on disk at once. This limit is lower than
+     * the limit for cached entries, so that catching up does not delay the other groups on the same event loop. No
+     * request is waiting for the lagging replica.
      */
     private static final int MAX_ENTRIES_FROM_LOG = 256;
 
@@ -137,7 +138,8 @@ final class Applying {
             return stateMachine.apply(entry.index(), entry.payload());
         }
         stateMachine.skip(entry.index());
-        // A configuration takes effect when it is appended, so its result only signals that the entry is committed.
+        // A configuration takes effect when its entry is appended, so there is nothing to apply. The non-null result
+        // serves only to notify the proposer that the entry is committed.
         return entry.kind() == EntryKind.CONFIGURATION ? entry.kind() : null;
     }
 

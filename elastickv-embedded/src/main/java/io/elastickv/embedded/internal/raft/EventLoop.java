@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread that runs several replica groups and their request routing. Each iteration runs the queued tasks, lets every
- * affected group emit its effects once, and then submits all log writes and all messages in one batch each. The size of
- * these batches determines the CPU time per operation.
+ * A thread that runs several replica groups and routes their requests. Each iteration first runs the queued tasks. It
+ * then collects the log writes and messages that the groups have produced, and submits all writes as one batch and all
+ * messages as another. The size of these batches determines the CPU time per operation.
  *
  * <p>Code on the event loop must not block. The only exception is that the event loop syncs the log itself when the
  * disk is fast; see {@link NodeLog#commitHere}. {@link #execute} may be called from any thread. Unless documented
@@ -87,7 +87,10 @@ public final class EventLoop implements Executor, AutoCloseable {
     private long nowMillis;
     private long nextTickNanos;
 
-    /** The index of the next ticker to call. This is a field because tickers may be removed during a tick. */
+    /**
+     * The position in {@link #tickers} of the next ticker to call. The position is a field and not a local variable
+     * because {@link #removeTicker} must adjust it if a ticker is removed while the tickers are being called.
+     */
     private int nextTicker;
 
     /** Whether this iteration has submitted a batch to the log. */
@@ -148,7 +151,8 @@ public final class EventLoop implements Executor, AutoCloseable {
             surroundings.wakeup();
         }
         if (terminated) {
-            // The event loop stopped between the check and the offer, and may have missed the task.
+            // The event loop stopped after the check above and may not have seen the task, so this thread runs the
+            // task.
             runLateTasks();
         }
     }
@@ -226,7 +230,10 @@ public final class EventLoop implements Executor, AutoCloseable {
         alarms.add(new Alarm(atNanos, ticker));
     }
 
-    /** Schedules {@code group} to emit its effects at the end of this iteration. */
+    /**
+     * Schedules {@code group} to be processed at the end of this iteration, when the group produces its log writes and
+     * messages.
+     */
     void markDirty(ReplicaGroup group) {
         if (!group.dirty) {
             group.dirty = true;
@@ -299,18 +306,23 @@ public final class EventLoop implements Executor, AutoCloseable {
             submitted = false;
             if (inLoop()) {
                 long before = nanos.getAsLong();
-                // The sync comes last, so that the other nodes write their logs and the callers continue in parallel.
+                // The sync blocks this thread, so it is the last step of the iteration. The messages and results have
+                // been sent by then, so the other nodes can write their logs and the callers can continue during the
+                // sync.
                 log.commitHere(starvation.isStarved(before, waitedNanos));
                 waited(before);
             } else {
-                log.commitSoon(); // A test or simulation steps this loop and decides when the write completes.
+                // A test or simulation is running this iteration on its own thread, and decides when the write
+                // completes.
+                log.commitSoon();
             }
         }
         return taken > 0 || !dirty.isEmpty();
     }
 
     /**
-     * Runs the tasks that were queued after the event loop stopped. The lock keeps the tasks sequential on any thread.
+     * Runs the tasks that were queued after the event loop stopped. Any thread may call this method, so a lock ensures
+     * that the tasks still run one at a time.
      */
     private void runLateTasks() {
         synchronized (lateTasks) {

@@ -17,8 +17,9 @@ public interface FreezeCallback {
     void frozen(long token, long index, long term);
 
     /**
-     * Called when the freeze was refused or has ended prematurely, so proposals are not held back. This method is
-     * called at most once. The call may come before or after {@link #frozen}, but not after {@link ReplicaGroup#thaw}.
+     * Called when the request to hold back proposals was refused, or when the freeze has ended early. In both cases the
+     * group is not holding back proposals. This method is called at most once. The call may come before or after
+     * {@link #frozen}, but not after the requester has ended the freeze with {@link ReplicaGroup#thaw}.
      */
     void broken(String reason);
 }

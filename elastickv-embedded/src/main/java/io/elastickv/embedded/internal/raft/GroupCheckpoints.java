@@ -78,7 +78,10 @@ final class GroupCheckpoints {
 
     // ---- writing a checkpoint
 
-    /** Captures the current state and writes it as a checkpoint on the {@code background} executor. */
+    /**
+     * Creates a copy-on-write view of the current state, and writes the view as a checkpoint on the {@code background}
+     * executor.
+     */
     void save(long index, long term, Configuration configuration, Executor background, CheckpointCallback callback) {
         if (writing != null || incoming != null) {
             answers.deliver(() -> callback.failed(new IllegalStateException(
@@ -138,7 +141,9 @@ final class GroupCheckpoints {
     /** Starts fetching the snapshot that the core has requested. */
     void fetch(FetchSnapshot wanted) {
         if (incoming != null) {
-            return; // A fetched snapshot is pending. If it is insufficient, the core requests another.
+            // A fetched snapshot is already waiting to be installed. If that snapshot is too old, the core requests
+            // another.
+            return;
         }
         retryAtNanos = NEVER;
         long fetch = ++fetches;
@@ -194,8 +199,8 @@ final class GroupCheckpoints {
     }
 
     /**
-     * Returns whether the backoff has elapsed. The caller then reports the failure to the core, which requests a
-     * snapshot again.
+     * Returns whether the delay after a failed snapshot fetch has elapsed. The caller reports the failure to the core
+     * only at that point, because the report makes the core request a snapshot again.
      */
     boolean retryDue(long nowNanos) {
         if (retryAtNanos == NEVER || nowNanos - retryAtNanos < 0) {

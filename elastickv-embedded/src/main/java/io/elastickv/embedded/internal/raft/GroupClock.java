@@ -2,12 +2,12 @@ package io.elastickv.embedded.internal.raft;
 
 /**
  * The clock with which a leader timestamps commands. The clock follows the wall clock, but never falls behind the
- * largest timestamp in the log. If the log is ahead, the clock keeps advancing from the log's timestamp. Otherwise a
- * leader whose wall clock is behind that of its predecessor would give all commands the same timestamp, and no key
- * would expire until the wall clock had caught up.
+ * largest timestamp in the log. That timestamp can be ahead of the wall clock if the previous leader's wall clock was
+ * ahead. This clock then keeps advancing from the log's timestamp. If it stood still instead, all commands would get
+ * the same timestamp, and no key would expire until the wall clock had caught up.
  *
- * <p>While it is ahead, this clock runs slightly slow, so that the wall clock eventually catches up. Without this
- * slewing, a single clock that was once ahead would skew the log's time permanently.
+ * <p>While this clock is ahead of the wall clock, it runs slightly slow, so that the wall clock eventually catches up.
+ * Otherwise a single leader with a wrong wall clock would keep the log's timestamps ahead permanently.
  *
  * <p>This is a hybrid clock as in Kulkarni et al., "Logical Physical Clocks" (2014), with the monotonic clock in place
  * of the logical component. Only the group's event loop may use this class, except that {@link #aheadMillis()} is
@@ -16,8 +16,8 @@ package io.elastickv.embedded.internal.raft;
 final class GroupClock {
 
     /**
-     * While the log is ahead, the clock runs slow by {@code 1 / SLOWER}. A time to live of hours then lasts minutes
-     * longer.
+     * While the log's timestamps are ahead of the wall clock, this clock runs slow by the fraction {@code 1 / SLOWER}.
+     * As a side effect, a key with a time to live of several hours then expires some minutes late.
      */
     private static final long SLOWER = 16;
 

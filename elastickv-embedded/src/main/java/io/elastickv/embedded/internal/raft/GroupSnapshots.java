@@ -16,7 +16,7 @@ public interface GroupSnapshots {
      * @param term the term of the last included entry
      * @param bytes the size in bytes
      * @param keys the number of keys in the state
-     * @param epoch the shard's epoch, which increases when its slot ownership changes
+     * @param epoch a counter that increases whenever the set of slots that the shard owns changes
      */
     record Snapshot(long index, long term, long bytes, long keys, long epoch) {}
 
@@ -51,8 +51,8 @@ public interface GroupSnapshots {
     long pinnedIndex();
 
     /**
-     * Records that the replica on {@code node} is replicating this leader's log again. The log need not be retained any
-     * longer for a snapshot that the node has fetched.
+     * Records that the replica on {@code node} is receiving entries from this leader's log again. If that replica has
+     * fetched a snapshot, this leader need not delay log compaction any longer on account of that snapshot.
      */
     void follows(String node);
 

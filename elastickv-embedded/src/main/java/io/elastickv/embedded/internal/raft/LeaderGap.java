@@ -4,9 +4,10 @@ import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.core.Role;
 
 /**
- * Detects short periods without a leader, during a leadership transfer or this replica's own campaign, in which
- * requests should wait instead of being rejected. A rejected caller would not know which replica to try next, and its
- * retry delay would be longer than the gap itself. This class is used only on the group's event loop.
+ * Detects the short periods in which a group has no leader because the leadership is being transferred or this replica
+ * is campaigning. During these periods, requests should wait instead of being rejected. The caller of a rejected
+ * request would not know which replica to try next, and its retry delay would be longer than the wait for the new
+ * leader. This class is used only on the group's event loop.
  */
 final class LeaderGap {
 

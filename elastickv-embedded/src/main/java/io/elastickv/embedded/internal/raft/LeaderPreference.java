@@ -10,10 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves a group's leadership to the preferred leader that the placement has chosen, so that leaders stay spread across
- * the nodes. In a new group, the preferred leader campaigns first. When the preferred leader's node returns after an
- * outage, the current leader transfers the leadership back after a delay. This class is used only on the group's event
- * loop.
+ * Moves a group's leadership to its preferred leader, which the placement driver chooses so that leaders stay spread
+ * across the nodes. In a new group, the preferred leader campaigns first. When the preferred leader's node returns
+ * after an outage, the current leader transfers the leadership back after a delay. This class is used only on the
+ * group's event loop.
  */
 final class LeaderPreference {
 
@@ -29,23 +29,23 @@ final class LeaderPreference {
     private static final long CANDIDATE_NANOS = 100_000_000L;
 
     /**
-     * The initial retry delay for a group that a split has created. The delay is short because the group's replicas are
-     * created within milliseconds of each other, and requests are waiting.
+     * The initial delay between election attempts in a group that a shard split has created. The delay is short because
+     * the group's replicas are created within milliseconds of each other, and requests are waiting.
      */
     private static final long PAUSE_AFTER_SPLIT_NANOS = 2_000_000L;
 
     private static final long LONGEST_PAUSE_AFTER_SPLIT_NANOS = 8_000_000L;
 
     /**
-     * The initial retry delay for other campaigns. The other replicas may start at any time, so the delay starts short
-     * and then doubles.
+     * The initial delay between election attempts, except in a group that a shard split has just created. The other
+     * replicas may start at any time, so the delay starts short and then doubles.
      */
     private static final long FIRST_PAUSE_NANOS = 20_000_000L;
 
     private static final long LONGEST_PAUSE_NANOS = 160_000_000L;
     /**
-     * The delay before a campaign after a restart. The delay exceeds the heartbeat interval, so an existing leader has
-     * contacted this replica by then.
+     * The time for which the preferred leader waits after a restart before it campaigns. The delay exceeds the
+     * heartbeat interval, so if the group already has a leader, that leader has contacted this replica by then.
      */
     private static final long CAMPAIGN_AFTER_RESTART_NANOS = 150_000_000L;
 
@@ -105,7 +105,8 @@ final class LeaderPreference {
      * attempt needs to be scheduled.
      */
     long campaignAgainNanos() {
-        // While a candidate waits for votes, the regular ticks are sufficient.
+        // A candidate is waiting for votes and needs no extra timer. The event loop's periodic ticks are frequent
+        // enough to retry its election.
         return campaignAgainNanos != NEVER && core.role() == Role.CANDIDATE ? NEVER : campaignAgainNanos;
     }
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 public final class Leadership {
 
     /**
-     * The lag, in entries, below which a replica can take over. A replica receives and applies this many entries within
-     * milliseconds.
+     * A replica may receive the leadership only if it lags behind the leader by fewer than this number of entries. A
+     * replica receives and applies this many entries within milliseconds.
      */
     private static final long TRANSFER_LAG_ENTRIES = 2_000;
 
@@ -102,9 +102,10 @@ public final class Leadership {
     }
 
     /**
-     * Immediately becomes the leader for the first term of a group that a split has just created. If that term was not
-     * assigned to this replica, campaigns like {@link #campaignAfterSplit()}. This method may be called only in the
-     * process that, as the parent shard's leader, appended the split entry.
+     * Makes this replica the leader of a group that a shard split has just created, without an election. The split
+     * assigns the new group's first term to one replica. If the term was assigned to another replica, this replica
+     * campaigns as in {@link #campaignAfterSplit()}. This method may be called only in the process that appended the
+     * split entry as the leader of the parent shard, and therefore not after a restart.
      */
     public void leadAfterSplit() {
         if (!group.serves()) {
@@ -118,7 +119,10 @@ public final class Leadership {
         campaignWhenDue();
     }
 
-    /** Notifies the first leader of a group that a split has just created that this replica exists. */
+    /**
+     * Notifies the leader of a new group that this replica has been created and can receive entries. This method is for
+     * a group that a shard split has just created, whose first leader may start before the other replicas exist.
+     */
     public void announceAfterSplit() {
         if (group.serves()) {
             group.guarded(core::announceAfterSplit);

@@ -30,11 +30,12 @@ final class LogCompaction {
     }
 
     /**
-     * Compacts the log as far as the checkpoints allow. Normally the log is compacted up to the oldest of several
-     * checkpoints, and only if no active follower would need a snapshot as a result.
+     * Compacts the log as far as the checkpoints allow. Normally the log is compacted only if at least two checkpoints
+     * are retained, and only up to the oldest of them. The compaction is skipped if it would discard entries that an
+     * active follower still needs.
      *
-     * @param pressing whether the log must stop growing. If true, the followers' progress is ignored, and the log is
-     *     compacted up to the newest checkpoint if that checkpoint covers the whole log.
+     * @param pressing whether the log must stop growing. If true, the followers' progress is ignored. If the newest
+     *     checkpoint also covers the whole log, the log is compacted up to that checkpoint.
      */
     void compact(boolean pressing) {
         List<Snapshot> kept = checkpoints.kept();
@@ -77,7 +78,7 @@ final class LogCompaction {
 
     /**
      * Returns the checkpoint up to which the log was compacted since the last call, or null. The caller must record the
-     * new base in the write-ahead log.
+     * compaction in the write-ahead log.
      */
     @Nullable
     Snapshot takeNewBase() {

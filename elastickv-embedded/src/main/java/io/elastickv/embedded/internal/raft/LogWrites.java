@@ -12,12 +12,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks a group's log writes, and holds back acknowledgements and the leader's own match index until the writes are
- * durable. This class is used only on the group's event loop.
+ * Tracks a group's log writes that are in progress. Until a write is durable, the messages that acknowledge the write
+ * are held back, and a leader does not count its own copy of the entries toward a majority. This class is used only on
+ * the group's event loop.
  */
 final class LogWrites {
 
-    /** The hard state, last entry and held messages that depend on one write of a group becoming durable. */
+    /**
+     * Describes one pending log write of a group: the term and vote that the write contains, its last entry, and the
+     * messages that may be sent only after the write is durable.
+     */
     static final class DurabilityMark {
         private @Nullable HardState hardState;
         private long lastIndex;
@@ -95,7 +99,10 @@ final class LogWrites {
         loggedCommitIndex = Math.max(loggedCommitIndex, snapshot.index());
     }
 
-    /** Adds a record which states that the replica has recovered from its log loss. */
+    /**
+     * Adds a record which states that the replica has recovered the acknowledged entries that it may have lost from the
+     * tail of its log.
+     */
     void addMemoryRecovered(EventLoop.LoopBatch batch) {
         batch.logBatch().addMemoryRecovered(group.groupId());
         added(new DurabilityMark(), batch);

@@ -3,7 +3,10 @@ package io.elastickv.embedded.internal.raft;
 import io.elastickv.embedded.internal.raft.core.Proposal;
 import org.jspecify.annotations.Nullable;
 
-/** Adapts the outcome of a configuration entry's proposal to a {@link MembershipCallback}. */
+/**
+ * Receives the outcome of the proposal for a membership change, and forwards the outcome to a
+ * {@link MembershipCallback}.
+ */
 record MembershipOutcome(MembershipCallback callback) implements ProposalCallback {
 
     @Override

@@ -41,7 +41,8 @@ final class ProposalQueue {
         }
         ArrayList<Proposed> batch = waiting;
         waiting = new ArrayList<>();
-        // The proposals are submitted in chunks, because the core accepts or rejects each chunk as a whole.
+        // The core accepts or rejects all proposals of one call together. The proposals are therefore submitted in
+        // chunks of limited size, so that a large backlog is not rejected as a whole.
         int from = 0;
         while (from < batch.size()) {
             int to = from;
@@ -58,8 +59,9 @@ final class ProposalQueue {
             try {
                 outcome = core.propose(payloads);
             } catch (RuntimeException | Error e) {
-                // The replica is about to fail, and it then rejects these proposals too. None of them has left the
-                // core.
+                // The exception will stop the replica. The remaining proposals are put back into the queue, so that
+                // they are rejected when the replica stops. Rejecting them is safe, because none of them has been
+                // written or sent.
                 waiting.addAll(0, batch.subList(from, batch.size()));
                 throw e;
             }
@@ -105,8 +107,10 @@ final class ProposalQueue {
     }
 
     /**
-     * Reports an unknown outcome for all uncommitted proposals, because the next leader decides their fate. Client
-     * sessions make a retry safe. Committed proposals are completed normally when their entries are applied.
+     * Reports an unknown outcome for all uncommitted proposals after this replica has lost the leadership, because the
+     * next leader may either commit or overwrite their entries. A caller can safely retry, because its client session
+     * prevents a command from being applied twice. Committed proposals are completed normally when their entries are
+     * applied.
      */
     void leadershipLost(long commitIndex) {
         Pending last;

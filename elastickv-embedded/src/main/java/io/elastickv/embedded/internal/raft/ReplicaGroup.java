@@ -30,10 +30,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica of a Raft group. This class is the host of a {@link RaftCore}: it passes events to the core and executes
- * the core's effects. It writes entries to the log, sends messages, applies committed entries to the state machine,
- * returns results to proposers, writes checkpoints, and installs snapshots. Messages that depend on a log write, such
- * as votes, are held back until the write is durable.
+ * One replica of a Raft group. This class drives a {@link RaftCore}, which performs no I/O itself. It passes events to
+ * the core and performs the actions that the core requests, which are called effects. It writes entries to the log,
+ * sends messages, applies committed entries to the state machine, returns results to proposers, writes checkpoints, and
+ * installs snapshots. Messages that depend on a log write, such as votes, are held back until the write is durable.
  *
  * <p>The core and the transport identify members by their {@linkplain MemberId member IDs}. All other components
  * identify members by node name.
@@ -160,7 +160,10 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         return timer.isSuspended();
     }
 
-    /** Ends a quiescence because a request is waiting for the group, so that a failed leader is detected. */
+    /**
+     * Resumes the heartbeats and election timers if the group is quiescent (idle, without heartbeats). This method is
+     * called when a request is waiting for the group, so that the group detects a failed leader.
+     */
     public void wake() {
         if (serves() && core.isQuiescent()) {
             guarded(core::wake);
@@ -168,8 +171,9 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     /**
-     * Runs {@code task} once {@link #progress()} is up to date. The task runs immediately unless the group must first
-     * be woken from a quiescence.
+     * Runs {@code task} once the followers' {@link #progress()} is up to date. Normally the task runs immediately. If
+     * this replica leads a quiescent group (an idle group without heartbeats), the heartbeats are resumed first, and
+     * the task waits for the followers' responses.
      */
     public void whenProgressIsCurrent(Runnable task) {
         if (serves() && !core.isProgressCurrent()) {
@@ -213,8 +217,9 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     /**
-     * Returns the exception which shows that the replica must discard its log and state before it is reopened, or null
-     * if both can be reused. Thread-safe.
+     * Returns the exception that stopped this replica because the group continued without entries that this replica
+     * considers committed. The replica must then discard its log and state before it is reopened. Returns null if the
+     * log and the state can be reused. Thread-safe.
      */
     public @Nullable HistoryReplacedException replaced() {
         return replaced;
@@ -234,8 +239,9 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     /**
-     * Returns a monotonic time in nanoseconds such that the local state is known to contain all writes acknowledged
-     * before that time. Returns {@link Long#MIN_VALUE} if no such time is known.
+     * Returns how recent the local state is, as a time on the monotonic clock in nanoseconds. The local state is known
+     * to contain all writes that were acknowledged before the returned time. Returns {@link Long#MIN_VALUE} if no such
+     * time is known.
      */
     public long freshAsOfNanos() {
         return reads.freshAsOfNanos();
@@ -333,8 +339,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     /**
-     * Returns whether this replica is the leader of the term of the entry at {@code index}. If so, this replica
-     * proposed the entry and has not restarted since.
+     * Returns whether this replica is the leader and the entry at {@code index} belongs to its current term. If so,
+     * this replica proposed the entry and has not restarted since.
      */
     public boolean leadsTermOf(long index) {
         return core.role() == Role.LEADER && core.termAt(index) == core.term();
@@ -351,7 +357,9 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             return;
         }
         if (core.stateLost()) {
-            callback.failed(new IllegalStateException(GroupName.of(groupId) + ": the state is lost"));
+            callback.failed(new IllegalStateException(GroupName.of(groupId)
+                    + ": no checkpoint can be written because the replica has lost its state"
+                    + " and is waiting for a snapshot"));
             return;
         }
         long index = applying.index();
@@ -418,7 +426,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     void guarded(Runnable step) {
         try {
             if (core.isQuiescent()) {
-                core.tick(loop.nowNanos(), clockMillis()); // A quiescent core has received no ticks.
+                // A quiescent core receives no periodic ticks, so its clock must be updated first.
+                core.tick(loop.nowNanos(), clockMillis());
             }
             step.run();
             loop.markDirty(this);
@@ -429,7 +438,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
 
     // ---- executing effects
 
-    /** Executes the effects of this event-loop iteration's events. */
+    /** Performs the log writes, messages and other actions that result from the events of this event-loop iteration. */
     void process(EventLoop.LoopBatch batch) {
         if (failed || closed) {
             return;
@@ -446,8 +455,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             carryOutAll(batch);
             Incoming incoming = checkpoints.takeIncoming();
             if (incoming != null) {
-                // The snapshot is installed after all earlier effects, so that the log records are in the same order as
-                // the core's decisions.
+                // The snapshot is installed only after the core's pending log writes have been added to the batch. The
+                // records in the log are then in the same order as the core's decisions.
                 install(incoming, batch);
                 carryOutAll(batch);
             }
@@ -458,7 +467,9 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             if (recoversMemory && !core.memoryLost()) {
                 recoversMemory = false;
                 if (core.role() != Role.LEADER) {
-                    LOG.info("{}: has recovered the unsynced log entries that it may have lost", GroupName.of(groupId));
+                    LOG.info(
+                            "{}: this replica has recovered the unsynced log entries that it may have lost",
+                            GroupName.of(groupId));
                 }
                 writes.addMemoryRecovered(batch);
             }
@@ -590,7 +601,10 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         }
     }
 
-    /** Transfers the leadership to a voter whose log is not stalled, if there is one. */
+    /**
+     * Transfers the leadership because this node's log cannot be written at the moment. The target is a reachable voter
+     * that has acknowledged the whole log. This method has no effect if no such voter exists.
+     */
     private void handOverToCurrentVoter() {
         if (core.transferTarget() != null) {
             return;

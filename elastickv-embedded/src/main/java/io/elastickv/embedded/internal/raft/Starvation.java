@@ -5,8 +5,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Detects whether an event loop is starved of CPU time, as in a container with a small CPU quota. A starved event loop
- * spends much more time waiting for a CPU than running. Handing work to a second thread then gains nothing, and the
- * wake-up consumes scarce CPU time. Only the event loop's thread may use this class.
+ * spends much more time waiting for a CPU than running. It should therefore write to the log itself. Handing the write
+ * to the log's writer thread would gain nothing, and waking that thread would consume scarce CPU time. Only the event
+ * loop's thread may use this class.
  */
 final class Starvation {
 
@@ -17,8 +18,9 @@ final class Starvation {
     private static final int RATIO = 2;
 
     /**
-     * The time for which the event loop counts as starved after a detection. The result is kept because a wait for a
-     * CPU at the end of a system call cannot be observed.
+     * The time for which the event loop counts as starved once starvation has been detected. The result is kept for
+     * this long because a measurement can miss starvation: if the thread waits for a CPU at the end of a blocking
+     * system call, that wait looks like part of the call.
      */
     private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(2);
 

@@ -1,6 +1,7 @@
 /**
- * Runs the consensus core of each Raft group. An event loop runs many groups. For each group, a {@code ReplicaGroup}
- * turns the core's effects into log writes, messages and applied entries.
+ * Connects the consensus core of each Raft group to the log, the network and the state machine. An event loop runs many
+ * groups. For each group, a {@code ReplicaGroup} performs the actions that the core requests: it writes to the log,
+ * sends messages and applies committed entries.
  *
  * <p>Large because the parts of a replica group and of its event loop share state that only that event loop may access.
  */

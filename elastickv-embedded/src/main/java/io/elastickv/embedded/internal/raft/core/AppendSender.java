@@ -6,26 +6,33 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.SnapshotRequired;
 import java.util.List;
 
 /**
- * Builds the leader's appends, heartbeats and snapshot notices (Ongaro, 3.5 and 10.2).
+ * Builds the leader's append requests, its heartbeats, and the notices that a follower needs a snapshot (Ongaro, 3.5
+ * and 10.2).
  *
- * <p>A follower whose log matches receives appends without waiting, within an {@link AppendWindow}. A follower that has
- * rejected an append, or has not answered in this term, is probed with one message at a time.
+ * <p>If a follower's log is known to match, the leader sends append requests without waiting for the responses, up to
+ * the limits of an {@link AppendWindow}. If a follower has rejected a request or has not responded in this term, the
+ * leader sends one request at a time, called a probe, until it finds where the logs match.
  *
- * <p>The leader never resends entries because of a timeout, since a slow link cannot be told from a lost message.
- * Instead, an empty append follows the entries on the same connection. The follower rejects that append if any entries
- * before it were lost. On the fast connection, the heartbeat serves this purpose.
+ * <p>The leader never resends entries because of a timeout, since it cannot distinguish a slow link from a lost
+ * message. Instead, it sends an empty append request after the entries, on the same connection. If any of the entries
+ * were lost, the follower rejects the empty request, and only then does the leader resend them. On the connection for
+ * small messages, the regular heartbeat serves as this empty request.
  */
 final class AppendSender {
 
     private final CoreState s;
 
     /**
-     * How long a new commit index waits for an append that can carry it before it is sent in a message of its own.
-     * Reads on followers do not wait for this message, because they learn the commit index with their read index.
+     * The time for which the leader waits before it sends an extra heartbeat to announce a new commit index. If an
+     * append request is sent during this time, that request carries the commit index instead. The delay does not slow
+     * down reads on followers, because a follower learns the commit index from the response to its ReadIndex request.
      */
     private final long commitNoticeNanos;
 
-    /** The entries that were sliced from the log last, kept for the next follower that needs the same entries. */
+    /**
+     * The entries that were most recently taken from the log for an append request. They are kept because the next
+     * follower may need the same entries.
+     */
     private List<LogEntry> builtEntries = List.of();
 
     private long builtFrom;
@@ -54,8 +61,9 @@ final class AppendSender {
     private long heartbeatDueInNanos(Progress peer) {
         long interval = s.config.heartbeatIntervalNanos();
         long sinceSent = s.nowNanos - peer.lastSentNanos;
-        // Heartbeats are aligned to multiples of the interval, so the heartbeats of all groups share one frame and wake
-        // the other node once. The minimum of half an interval avoids needless heartbeats in busy groups.
+        // Heartbeats are aligned to multiples of the interval, so the heartbeats of all groups are sent together and
+        // wake the other node only once. A heartbeat is due no sooner than half an interval after the last message,
+        // which avoids needless heartbeats in busy groups.
         long due = Math.max(interval - Math.floorMod(peer.lastSentNanos, interval), interval / 2) - sinceSent;
         if (peer.reachable && peer.sentCommitIndex < s.commitIndex) {
             due = Math.min(due, commitNoticeNanos - sinceSent);
@@ -96,7 +104,8 @@ final class AppendSender {
         if (heartbeatDue || peer.snapshotNoticePending || (peer.reachable && peer.sentRound < s.reads.round())) {
             sendFast(peer, append(heartbeatIndex(peer), List.of()));
             if (peer.state == State.NEEDS_SNAPSHOT && (heartbeatDue || isSnapshotNoticeDue(peer))) {
-                // The notice follows the heartbeat, whose response shows whether the snapshot is still needed.
+                // The snapshot notice is sent right after a heartbeat, because the response to the heartbeat shows the
+                // leader whether the follower still needs the snapshot.
                 peer.snapshotNoticePending = false;
                 peer.snapshotNoticeNanos = s.nowNanos;
                 s.out.send(peer.name, new SnapshotRequired(s.election.term(), s.log.firstIndex() - 1));
@@ -104,14 +113,21 @@ final class AppendSender {
         }
     }
 
-    /** The notice has a timer of its own, because steady reads postpone the heartbeat timer indefinitely. */
+    /**
+     * Returns whether the follower should be notified that it needs a snapshot. The notice cannot rely on the heartbeat
+     * timer. Each ReadIndex round sends a message that restarts that timer, so under a steady read load the timer never
+     * expires.
+     */
     private boolean isSnapshotNoticeDue(Progress peer) {
         return peer.snapshotNoticePending
                 || (s.rules.repeatsSnapshotNoticeUnderLoad()
                         && s.nowNanos - peer.snapshotNoticeNanos >= s.config.heartbeatIntervalNanos());
     }
 
-    /** Returns the index that a heartbeat asks the follower to match. */
+    /**
+     * Returns the {@code prevIndex} for a heartbeat, which is the index at which the follower checks that its log
+     * matches the leader's log.
+     */
     private long heartbeatIndex(Progress peer) {
         long base = s.log.firstIndex() - 1;
         if (peer.state == State.NEEDS_SNAPSHOT) {
@@ -120,7 +136,9 @@ final class AppendSender {
         if (!peer.window.hasBulkInFlight()) {
             return peer.nextIndex - 1;
         }
-        // The heartbeat will overtake the appends, so it must not refer to their entries. Every log matches index 0.
+        // Large append requests are in flight on the bulk connection, and the heartbeat may overtake them on the other
+        // connection. To avoid a rejection, the heartbeat refers to an entry that has already arrived. If that entry
+        // has been compacted, the heartbeat refers to index 0, which every log matches.
         return peer.window.arrivedIndex() >= base ? peer.window.arrivedIndex() : 0;
     }
 
@@ -142,7 +160,8 @@ final class AppendSender {
         List<LogEntry> entries = List.of();
         if (s.log.isCached(peer.nextIndex)) {
             build(peer.nextIndex, s.config.maxInFlightBytes());
-            // A large probe would be overtaken by the next heartbeat, and its entries would be sent twice.
+            // If the entries are too large for the connection for small messages, the probe is sent without them. On
+            // the bulk connection, the next heartbeat would overtake the probe, and the entries would be sent twice.
             entries = peer.window.needsBulk(builtBytes) ? List.of() : builtEntries;
         }
         sendFast(peer, append(peer.nextIndex - 1, entries));
@@ -164,14 +183,16 @@ final class AppendSender {
 
     private boolean trySend(Progress peer, List<LogEntry> entries, long bytes, boolean backlog) {
         long endIndex = peer.nextIndex - 1 + entries.size();
-        // In the middle of a backlog, a small append follows the large ones instead of waiting for them to arrive.
+        // Changing to the connection for small messages requires waiting until the large append requests have arrived.
+        // If more entries are waiting to be sent, a small request therefore uses the bulk connection too.
         boolean bulk = peer.window.needsBulk(bytes) || (backlog && peer.window.hasBulkInFlight());
         if (!peer.window.tryAdd(endIndex, bytes, bulk, s.nowNanos)) {
             return false;
         }
         AppendRequest append = append(peer.nextIndex - 1, entries);
         if (bulk) {
-            // The append may be queued for seconds, so it replaces neither a heartbeat nor a ReadIndex round.
+            // The request may be queued on the bulk connection for seconds. It therefore does not count as a heartbeat
+            // or as the message of a ReadIndex round, and those messages are still sent separately.
             s.out.sendBulk(peer.name, append);
         } else {
             sendFast(peer, append);
@@ -199,7 +220,10 @@ final class AppendSender {
                 s.lease.askedMicros());
     }
 
-    /** Rewinds to the start of an append that the transport had no room for. */
+    /**
+     * Handles an append request that the transport dropped because its send queue was full. The follower's next index
+     * is moved back, so that the entries are sent again later.
+     */
     void onRefused(Progress peer, AppendRequest append) {
         if (peer.state == State.REPLICATE && !append.entries().isEmpty() && append.prevIndex() < peer.nextIndex - 1) {
             peer.nextIndex = append.prevIndex() + 1;
@@ -216,7 +240,7 @@ final class AppendSender {
         s.out.logRead(peer.name, peer.nextIndex, s.config.maxEntriesPerAppend(), maxBytes);
     }
 
-    /** Sends the entries that the host has read from disk in response to an {@link Effects.LogRead}. */
+    /** Sends a follower the entries that were read from disk in response to an {@link Effects.LogRead}. */
     void onLogRead(Progress peer, long fromIndex, List<LogEntry> entries) {
         if (peer.logReadFrom != fromIndex) {
             return; // The read was requested in an earlier term.

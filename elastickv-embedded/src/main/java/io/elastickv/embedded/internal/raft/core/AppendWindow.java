@@ -1,12 +1,13 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * The appends that are in flight to one follower, and the rules for sending another one (ADR 0034).
+ * Tracks the append requests that are in flight to one follower, and decides whether another request may be sent (ADR
+ * 0034).
  *
- * <p>Small appends travel on the fast connection and large appends on the bulk connection. Each connection preserves
- * order, but a message on one can overtake a message on the other. A follower rejects an append that arrives early, and
- * the leader would then resend the whole window. The window therefore changes the connection only after all earlier
- * appends have arrived.
+ * <p>The leader has two connections to a follower. Small append requests use the fast connection, and large requests
+ * use the bulk connection. Each connection preserves order, but a message on one connection can overtake a message on
+ * the other. A follower rejects a request that arrives before its predecessors, and the leader would then resend all
+ * entries in flight. The leader therefore changes to the other connection only after all earlier requests have arrived.
  */
 final class AppendWindow {
 
@@ -29,16 +30,24 @@ final class AppendWindow {
     /** Whether the most recent append used the bulk connection. */
     private boolean bulk;
 
-    /** Whether the next append is large and waits for the small appends before it to arrive. */
+    /**
+     * Whether the next append request is large and must wait until the earlier small requests have arrived. The large
+     * request uses a different connection and could otherwise overtake them.
+     */
     private boolean draining;
 
     /**
-     * Whether the bulk connection may still hold appends that the follower will reject, or has no room. Only one append
-     * is in flight then. Its arrival proves that the older appends are gone.
+     * Whether the leader sends only one append request at a time, on the bulk connection (the connection for large
+     * messages). The leader does so after the send queue of that connection was full, or while the connection may still
+     * hold obsolete requests that the follower will reject. The connection preserves order, so the arrival of the
+     * single request proves that the older requests are gone.
      */
     private boolean recovering;
 
-    /** Whether the transport refused an append. Nothing is sent until the retry timer expires or an append arrives. */
+    /**
+     * Whether sending is paused because the transport's send queue was full. The pause ends when the retry timer
+     * expires or the follower reports that an earlier append request has arrived.
+     */
     private boolean paused;
 
     private long retryDelayNanos;
@@ -76,7 +85,10 @@ final class AppendWindow {
         return bulk && !allArrived();
     }
 
-    /** Returns the number of bytes that may be sent now. An empty window accepts one append of any size. */
+    /**
+     * Returns the number of bytes of entries that may be sent now. If no append request is in flight, one request of
+     * any size may be sent.
+     */
     long room() {
         if (paused || count == endIndexes.length || ((draining || recovering) && !allArrived())) {
             return 0;
@@ -91,17 +103,20 @@ final class AppendWindow {
     }
 
     /**
-     * Records an append, unless the append would have to change the connection while earlier appends are in flight.
+     * Records that an append request is being sent. If earlier requests are still in flight on the other connection
+     * (fast or bulk), the request is refused, because the requests could arrive out of order.
      *
-     * @param endIndex the index of the last entry in the append
-     * @param viaBulk whether the append uses the bulk connection
-     * @return whether the append may be sent
+     * @param endIndex the index of the last entry in the request
+     * @param viaBulk whether the request uses the bulk connection
+     * @return whether the request may be sent
      */
     boolean tryAdd(long endIndex, long appendBytes, boolean viaBulk, long nowNanos) {
         if (allArrived()) {
             retryAtNanos = nowNanos + retryDelayNanos;
         } else if (viaBulk != bulk) {
-            // A small append may still grow into a large one. A large append can only wait.
+            // A large request must wait until the small requests have arrived, so sending stops until then. A small
+            // request does not stop the sending, because further entries may make it large enough to follow the earlier
+            // requests on the bulk connection.
             draining = viaBulk;
             return false;
         }
@@ -141,7 +156,10 @@ final class AppendWindow {
         }
     }
 
-    /** Takes back the appends after {@code prevIndex}, which the transport refused, and pauses the window. */
+    /**
+     * Removes the append requests after {@code prevIndex}, which the transport dropped because its send queue was full,
+     * and pauses the sending.
+     */
     void refused(long prevIndex, long nowNanos) {
         while (count > 0 && endIndexes[(head + count - 1) % endIndexes.length] > prevIndex) {
             bytes -= sizes[(head + --count) % endIndexes.length];
@@ -162,7 +180,11 @@ final class AppendWindow {
         startAfter(0);
     }
 
-    /** Returns the time until the leader checks for a lost append or ends a pause, or {@link Long#MAX_VALUE}. */
+    /**
+     * Returns the nanoseconds until the retry timer expires, or {@link Long#MAX_VALUE} if the timer is not running.
+     * When the timer expires, the leader checks whether a large append request was lost, and resumes sending if a full
+     * send queue had paused it.
+     */
     long retryDueInNanos(long nowNanos) {
         return paused || hasBulkInFlight() ? retryAtNanos - nowNanos : Long.MAX_VALUE;
     }

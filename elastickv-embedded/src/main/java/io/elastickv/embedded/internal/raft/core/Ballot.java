@@ -8,20 +8,23 @@ import java.util.List;
  *
  * <p>A candidate always needs a majority, so that each term has at most one leader. Raft also relies on that majority
  * to prove that the new leader has every committed entry: at least one of the voters has acknowledged the entry, still
- * stores it, and rejects every candidate that lacks it (Ongaro, 3.6.3). This argument fails for a voter that may have
- * lost the tail of its log (see {@link LogLossRecovery}). Such a voter proves nothing about the terms whose entries it
- * may have lost, and it votes only if its operator has accepted data loss. For each of the affected terms, one of two
- * conditions must therefore hold:
+ * stores it, and rejects every candidate that lacks it (Ongaro, 3.6.3).
+ *
+ * <p>A voter that may have lost the tail of its log (see {@link LogLossRecovery}) votes only if its operator has
+ * accepted data loss. Its vote does not prove that the candidate has the committed entries of the terms that the loss
+ * affects. For each affected term, the candidate must therefore meet one of two conditions in addition to having a
+ * majority:
  *
  * <ul>
- *   <li>The candidate has the votes of a majority whose logs are intact for that term.
- *   <li>So many of the candidate's voters may have lost entries of that term that no intact majority can exist, even if
- *       all remaining voters respond. Any missing entries are then lost, and the group continues from the candidate's
- *       log.
+ *   <li>A majority of all voters has voted for the candidate and has lost no entries of that term.
+ *   <li>So many voters have reported a possible loss of that term's entries with their votes that the voters without a
+ *       loss cannot form a majority. Waiting for such a majority is then pointless. The group continues from the
+ *       candidate's log, and any entries that this log lacks are lost.
  * </ul>
  *
- * <p>Terms before the term of the candidate's last entry are ignored. The leader that created that entry was elected
- * under the same rule and had all entries of earlier terms, so every log that contains the entry has them too.
+ * <p>A voter's possible loss of entries is ignored if it affects only terms before the term of the candidate's last
+ * entry. The leader that created the candidate's last entry was elected under the same rules and had all entries of
+ * earlier terms. Every log that contains that entry therefore has the earlier entries too.
  */
 final class Ballot {
 

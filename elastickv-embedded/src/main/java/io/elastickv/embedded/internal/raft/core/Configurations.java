@@ -49,8 +49,9 @@ final class Configurations {
     }
 
     /**
-     * Returns whether {@code member} is a voter in any configuration that could be the latest committed one. The
-     * candidates are the configuration at {@code commitIndex} and all later configurations.
+     * Returns whether {@code member} is a voter in any configuration that could be the latest committed one. The local
+     * commit index may lag behind the leader's, so this method checks the configuration at {@code commitIndex} and all
+     * later configurations.
      */
     boolean mayBeVoter(String member, long commitIndex) {
         if (at(commitIndex).isVoter(member)) {
@@ -81,7 +82,8 @@ final class Configurations {
     /** Records that a snapshot has replaced the log up to {@code index}, or the whole log if no suffix is kept. */
     void install(long index, Configuration configuration, boolean suffixKept) {
         // A snapshot has an empty configuration only if its creator had seen no membership change since the group
-        // began. In that case this member's base configuration is still correct.
+        // began. In that case the configuration that this member already knows for the start of its log is still
+        // correct.
         Configuration known = configuration.equals(Configuration.EMPTY) ? base : configuration;
         inLog.removeIf(at -> !suffixKept || at.index <= index);
         base = known;

@@ -24,8 +24,9 @@ final class CoreState {
 
     long nowNanos;
     /**
-     * A clock reading that was taken after the last event. The value is valid only while {@link #clockRead} is true,
-     * which is the case while the effects are being taken.
+     * A clock reading that was taken after the last event, with which leader leases are checked and granted. The value
+     * is valid only while {@link #clockRead} is true, which is the case during a call to
+     * {@link RaftCore#takeEffects(long)}.
      */
     long readNanos;
 
@@ -74,8 +75,9 @@ final class CoreState {
     }
 
     /**
-     * Returns whether this member may have promised a leader lease before it restarted. That is possible if leader
-     * leases are enabled, the member has been in some term, and it has not always been the group's only member.
+     * Returns whether, before its restart, this member may have promised a leader not to vote for other candidates, in
+     * support of a leader lease. That is possible if leader leases are enabled, the member's stored term is above 0,
+     * and the member has not always been the group's only member.
      */
     boolean mayHavePromised() {
         Configuration latest = configurations.latest();
@@ -153,12 +155,15 @@ final class CoreState {
         return appliedIndex < log.firstIndex() - 1;
     }
 
-    /** Records that this member has recovered all relevant entries that it acknowledged before its log loss. */
+    /** Records that this member has recovered from the loss of the tail of its log, so that it may vote again. */
     void markRecovered() {
         loss = new LogLoss(0, loss.accepted());
     }
 
-    /** Returns whether the group is still in the state in which a split created it, as far as this member knows. */
+    /**
+     * Returns whether this member's state is still the state with which a shard split creates a new group. In that
+     * state, the member is a follower that knows no leader, its log has no entries, and its term has not advanced.
+     */
     boolean isFreshlySplit() {
         return election.role() == Role.FOLLOWER
                 && election.leader() == null
@@ -176,10 +181,11 @@ final class CoreState {
      * Stops the core because the leader lacks entries that this member considers committed, and returns the exception
      * to throw.
      *
-     * <p>One possible cause is that the group continued without those entries after an operator accepted data loss.
-     * This member may then adopt the leader's history, but only if it has had a log loss itself or its own operator
-     * accepts data loss. In that case the result is a {@link HistoryReplacedException}. Otherwise the cause may be a
-     * serious fault, so no data may be discarded.
+     * <p>One possible cause is that an operator accepted data loss and the group continued without the entries. If this
+     * member may have lost the tail of its own log, or its operator has accepted data loss, the result is a
+     * {@link HistoryReplacedException}. That exception permits replacing this member's data with the leader's data. In
+     * all other cases the cause may be a serious fault, so the result is an ordinary exception and no data may be
+     * discarded.
      */
     IllegalStateException contradicted(String what) {
         if (loss.isLost() || loss.accepted()) {

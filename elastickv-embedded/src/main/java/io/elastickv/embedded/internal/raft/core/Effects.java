@@ -6,25 +6,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The actions that the host must perform as a result of the events that it passed to a {@link RaftCore}. In logical
- * order, the host writes {@link #persist()} and then {@link #appends()} to the log, sends {@link #messages()}, applies
- * the committed entries, and answers reads.
+ * The actions that a {@link RaftCore} requests from its host, which is the code that drives the core and performs its
+ * I/O. In logical order, the host writes the term and vote ({@link #persist()}) and then the new entries
+ * ({@link #appends()}) to the log, sends the {@link #messages()}, applies the committed entries, and answers reads.
  *
- * <p>The core owns this object and its lists, and reuses them. They stay valid during the next call to
- * {@link RaftCore#takeEffects()} and become invalid with the call after that. The host may therefore pass events to the
- * core while it is executing these effects. The messages themselves are immutable and may be retained.
+ * <p>The core owns this object and its lists, and alternates between two instances. An instance stays valid during the
+ * next call to {@link RaftCore#takeEffects()} and becomes invalid with the call after that. The core's caller may
+ * therefore pass new events to the core while it is still executing these actions. The messages themselves are
+ * immutable and may be retained.
  */
 public final class Effects {
 
     /**
-     * A message that the host must send.
+     * A message that the core's caller must send.
      *
      * @param to the name of the receiving member
      * @param message the message
-     * @param afterDurable whether the message must wait until the hard state and entries of these and all earlier
-     *     effects are durable. If that write fails, the message must never be sent. Other messages are sent
-     *     immediately, in parallel with the disk write (Ongaro, 10.2.1).
-     * @param bulk whether the message must use the bulk connection, behind earlier bulk messages to the same peer
+     * @param afterDurable whether the message must wait until all terms, votes and entries that the core has output so
+     *     far are durable, including those in the same {@code Effects}. If that write fails, the message must never be
+     *     sent. Other messages are sent immediately, in parallel with the disk write (Ongaro, 10.2.1).
+     * @param bulk whether the message must use the connection for large messages, behind the earlier messages on that
+     *     connection to the same peer
      */
     public record Outbound(String to, RaftMessage message, boolean afterDurable, boolean bulk) {}
 
@@ -49,9 +51,9 @@ public final class Effects {
             long context, ReadFailure reason, @Nullable String leaderHint) {}
 
     /**
-     * Asks the host to read entries that a lagging follower needs and that have been evicted from memory. The host must
-     * read them from the log without blocking, and must always respond by calling {@link RaftCore#logRead}. If the read
-     * fails, the host passes an empty list.
+     * A request to read entries that a lagging follower needs and that have been evicted from memory. The core's caller
+     * must read the entries from the log without blocking, and must always respond by calling {@link RaftCore#logRead}.
+     * If the read fails, the caller passes an empty list.
      *
      * @param peer the follower that needs the entries
      * @param fromIndex the index of the first entry to read
@@ -61,11 +63,11 @@ public final class Effects {
     public record LogRead(String peer, long fromIndex, int maxEntries, int maxBytes) {}
 
     /**
-     * Asks the host to fetch a snapshot, because the leader's log cannot bring this member up to date. The host
+     * A request to fetch a snapshot, because the leader's log cannot bring this member up to date. The core's caller
      * responds by calling {@link RaftCore#snapshotInstalled} or {@link RaftCore#snapshotFailed}. A new request
      * supersedes the previous request.
      *
-     * @param from the leader, whose host provides the snapshot
+     * @param from the leader, whose node provides the snapshot
      * @param leastIndex the minimum index that the snapshot must include
      */
     public record FetchSnapshot(String from, long leastIndex) {}
@@ -176,7 +178,10 @@ public final class Effects {
         persist = state;
     }
 
-    /** Adds an entry. Collected entries at the same or a later index have not been written yet and are dropped. */
+    /**
+     * Adds an entry to the entries that must be written to the log. Any previously added entries at the same or a later
+     * index are dropped, because the new entry replaces them before they have been written.
+     */
     void append(LogEntry entry) {
         while (!appends.isEmpty() && appends.get(appends.size() - 1).index() >= entry.index()) {
             appends.remove(appends.size() - 1);

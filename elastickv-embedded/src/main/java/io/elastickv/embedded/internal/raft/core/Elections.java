@@ -17,9 +17,10 @@ final class Elections {
     private static final int LEARNER_CAMPAIGN_TIMEOUTS = 4;
 
     /**
-     * The number of election timeouts without a leader for which a candidate waits for all votes if a majority may have
-     * lost entries. A voter that has not responded yet may have more of those entries. After this time the group
-     * continues without that voter.
+     * The number of election timeouts without a leader for which a candidate waits until every voter has responded. The
+     * candidate waits only if its votes cannot prove that it has all committed entries, because too many voters may
+     * have lost the tail of their logs. A voter that has not responded yet may still have the lost entries. After this
+     * time the group continues without that voter.
      */
     static final int WAIT_FOR_ALL_VOTES_TIMEOUTS = 6;
 
@@ -69,17 +70,20 @@ final class Elections {
     }
 
     /**
-     * Returns whether this member may be elected. The member must be a voter (with the two exceptions below), must have
-     * the state that precedes its log, and must be allowed to vote despite any log loss.
+     * Returns whether this member may be elected. Three conditions must hold. First, the member is a voter, or a voter
+     * whose removal may be uncommitted, or a learner that has known no leader for a long time. Second, its state
+     * machine contains all entries that were compacted from its log. Third, a possible loss of the tail of its log does
+     * not forbid it to vote.
      */
     private boolean mayCampaign() {
         return (s.members.selfVotes() || isBeingRemoved() || isLastResort()) && !s.stateLost() && mayVote();
     }
 
     /**
-     * Returns whether the configuration that removes this member may still be uncommitted (Ongaro, 4.2.2). If only this
-     * member has that entry, no other member can be elected. This member then leads until the entry is committed,
-     * without counting itself in majorities.
+     * Returns whether a configuration entry removes this member but may still be uncommitted (Ongaro, 4.2.2). Such a
+     * member must still be able to campaign. If no other member has the entry, this member's log is longer than theirs,
+     * and the others may be unable to win an election without its vote. Once elected, this member leads until the entry
+     * is committed, without counting itself in majorities.
      */
     private boolean isBeingRemoved() {
         return s.configurations.latestIndex() > s.commitIndex
@@ -89,12 +93,14 @@ final class Elections {
     /**
      * Returns whether this member should campaign although it is a learner.
      *
-     * <p>A learner may have received entries that no voter has, from a leader that has since failed permanently.
-     * Another member may also have a configuration, unknown to the learner, in which the learner is a voter. That
-     * member may need the learner's vote, but the learner cannot vote for a candidate with a shorter log. To break this
-     * deadlock, the learner eventually campaigns itself. It does not count its own vote and needs a majority of the
-     * voters that it knows, which is all that Raft requires (Ongaro, 4.2.2). Once its log is committed, the learner
-     * transfers the leadership to a voter.
+     * <p>A learner campaigns to break the following deadlock. The learner has received entries that no voter has, from
+     * a leader that has since failed permanently. A candidate has a configuration, unknown to the learner, in which the
+     * learner is a voter, and the candidate needs the learner's vote. The learner cannot grant that vote, because the
+     * candidate's log is shorter than its own.
+     *
+     * <p>A learner that campaigns does not count its own vote. It needs a majority of the voters in its configuration,
+     * which is all that Raft requires (Ongaro, 4.2.2). Once its log is committed, the learner transfers the leadership
+     * to a voter.
      */
     private boolean isLastResort() {
         return quietTimeouts > LEARNER_CAMPAIGN_TIMEOUTS && s.members.self() >= 0;
@@ -110,8 +116,9 @@ final class Elections {
     void timerExpired() {
         long boundNanos = s.promise.bindsForNanos(s.config.self(), s.nowNanos);
         if (boundNanos > 0) {
-            // A leader lease promise still forbids a campaign. The other members' promises expire at about the same
-            // time, so the members take turns to avoid a split vote.
+            // This member has promised not to campaign while the leader lease lasts, so the timer is extended beyond
+            // the end of that promise. The other members' promises expire at about the same time, so each member adds a
+            // different delay to avoid a split vote.
             long interval = s.config.heartbeatIntervalNanos();
             s.election.expireAfter(boundNanos + interval / 2 + turn() * interval, s.nowNanos, interval / 4);
             return;
@@ -145,7 +152,8 @@ final class Elections {
     }
 
     /**
-     * Becomes the leader without an election if a split assigned the new group's first term to this member.
+     * Becomes the leader without an election. This succeeds only in a group that a shard split has just created, and
+     * only on the member that the split chose as the leader of the first term.
      *
      * @return whether this member became the leader
      */
@@ -220,7 +228,10 @@ final class Elections {
         }
     }
 
-    /** Returns the value that this member's votes report as the highest term whose entries may be lost. */
+    /**
+     * Returns the highest term whose entries this member may have lost, or 0 if its log is intact. The member reports
+     * this value with each vote.
+     */
     private long forgottenUpToTerm() {
         return s.rules.votesWithoutMemory() ? 0 : s.loss.upToTerm();
     }
@@ -246,7 +257,10 @@ final class Elections {
         return (ordinal < 0 || s.replication.peer(ordinal).reachable) && s.election.leaderHeardRecently(s.nowNanos);
     }
 
-    /** Returns whether a leader lease promise forbids this member to vote for {@code candidate}. */
+    /**
+     * Returns whether this member must not vote for {@code candidate}, because it has promised to support another
+     * member's leader lease.
+     */
     boolean isBoundAgainst(String candidate) {
         return s.promise.bindsForNanos(candidate, s.nowNanos) > 0;
     }

@@ -42,7 +42,9 @@ final class Follower {
 
     void forgetLeader() {
         verifiedIndex = 0;
-        leaderCommitIndex = 0; // An earlier leader's committed entries may be lost; see LostMemory.
+        // The old leader's commit index must not be used with a new leader. After an accepted data loss, the new leader
+        // may lack committed entries; see LogLossRecovery.
+        leaderCommitIndex = 0;
         leaderRound = 0;
         ackedIndex = 0;
         ackedRound = 0;
@@ -60,21 +62,25 @@ final class Follower {
     }
 
     /**
-     * Returns whether all entries that this member considers committed, in its log or in a snapshot, have been verified
-     * against the current leader. The member may serve reads from its state machine only if this is true.
+     * Returns whether all entries that this member considers committed, in its log or in a snapshot, are known to match
+     * the current leader's entries. A mismatch is possible if an operator has accepted data loss. The member may serve
+     * reads from its state machine only if the result is true.
      */
     boolean agrees() {
         return verifiedIndex >= s.commitIndex || s.rules.takesCommittedForAgreed();
     }
 
-    /** Returns whether the leader's messages are insufficient to verify this member's committed entries. */
+    /**
+     * Returns whether this member cannot check that its committed entries match the leader's entries, because the
+     * leader's append requests cover only indexes that this member has already compacted.
+     */
     boolean isInDoubt() {
         return inDoubt && !agrees();
     }
 
     /**
-     * Returns the highest index that this member may acknowledge. The entries must be verified against the current
-     * leader, and both the entries and the current term must be durable.
+     * Returns the highest index that this member may acknowledge. The entries up to that index must be known to match
+     * the current leader's log, and both the entries and the current term must be durable.
      */
     long ackableIndex() {
         return s.durableTerm < s.election.term() ? 0 : Math.min(verifiedIndex, s.log.durableIndex());
@@ -109,7 +115,7 @@ final class Follower {
         if (seen) {
             verifiedIndex = Math.max(verifiedIndex, end);
         } else {
-            inDoubt = true; // The whole request precedes the start of the local log.
+            inDoubt = true; // This member has compacted all indexes in the request, so the logs cannot be compared.
         }
         leaderCommitIndex = Math.max(leaderCommitIndex, m.commitIndex());
         advanceCommit();
@@ -186,9 +192,12 @@ final class Follower {
     }
 
     /**
-     * Handles a mismatch between the leader's entry and the local entry at {@code index}. A current leader cannot
-     * conflict with a committed entry. However, a deposed leader can conflict with a snapshot that was taken after the
-     * leader was deposed. Such a leader receives no response. Any other conflict with a committed entry stops the core.
+     * Handles a mismatch between the leader's entry and the local entry at {@code index}. If the local entry is not
+     * committed, the mismatch is normal and this method returns false.
+     *
+     * <p>A mismatch with a committed entry is harmless in only one case. This member may have installed a snapshot that
+     * a newer leader created, while the sender has been deposed without noticing. The request is then ignored, and the
+     * sender receives no response. Any other mismatch with a committed entry stops the core with an exception.
      *
      * @return true if the request must be ignored, or false if the local entry is not committed
      */
@@ -232,17 +241,20 @@ final class Follower {
     }
 
     /**
-     * Records that the host has compacted the log, so the log is preceded by a local checkpoint and not by a snapshot.
+     * Records that the log has been compacted. The entry that precedes the log is then the last entry of a local
+     * checkpoint, and not of a snapshot from another member.
      */
     void compacted() {
         baseIsInstalled = false;
     }
 
     /**
-     * Records that a snapshot was installed. The snapshot counts as verified if a leader is known and this member has
-     * no log loss. This is safe even if a later leader committed some of the snapshot's entries. The known leader
-     * cannot commit different entries at those indexes, because the voters that elected its successor reject its
-     * requests.
+     * Records that a snapshot was installed. If a leader is known and this member has not lost the tail of its log, the
+     * snapshot's entries are treated as matching that leader's log and are acknowledged.
+     *
+     * <p>Acknowledging a snapshot to the known leader is safe even if a newer leader committed some of the snapshot's
+     * entries. The old leader cannot use the acknowledgement to commit different entries at those indexes, because the
+     * majority that elected the newer leader rejects the old leader's requests.
      */
     void snapshotInstalled(long index, boolean leaderKnown) {
         baseIsInstalled = true;
@@ -263,9 +275,10 @@ final class Follower {
     }
 
     /**
-     * Grants the leader lease that the leader has requested. The promise is measured from the current time, which is
-     * later than the time of the request. The current term must be durable, because otherwise this member would not
-     * know after a restart that it may have given a promise.
+     * Grants the requested leader lease by promising not to vote for another member until the lease expires. The
+     * promise is measured from the current time, so it lasts longer than the lease, which the leader measures from the
+     * time of its request. The promise is given only if the current term is durable. The promise itself is not stored,
+     * so after a restart only the stored term shows that this member may have given a promise.
      */
     private void grantLease(String leader) {
         if (s.clockRead
@@ -281,7 +294,7 @@ final class Follower {
         if (rejection != null) {
             if (rejection.rejectedIndex() > verifiedIndex) {
                 s.out.send(leader, rejection);
-            } // Otherwise a later request has already supplied the missing entries.
+            } // Otherwise the rejection is obsolete, because a later request has already supplied the missing entries.
             rejection = null;
         }
         if (ackPending) {

@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.raft.core;
 
 /**
  * Thrown when an operator has accepted data loss and the group has continued without entries that this member considers
- * committed. The member must discard its log and its state machine, but keep its term and vote. It then restarts as a
- * member with a log loss and receives all data from the leader.
+ * committed. The member must discard its log and its state machine, but keep its term and vote. It then restarts,
+ * marked as having lost acknowledged entries (see {@link LogLoss}), and receives all data from the leader.
  */
 public final class HistoryReplacedException extends IllegalStateException {
 
@@ -16,7 +16,10 @@ public final class HistoryReplacedException extends IllegalStateException {
         this.upToTerm = upToTerm;
     }
 
-    /** Returns the {@link LogLoss#upToTerm} with which the member must restart after discarding its log. */
+    /**
+     * Returns the highest term whose entries this member loses by discarding its log. The member must restart with this
+     * value as its {@link LogLoss#upToTerm}.
+     */
     public long upToTerm() {
         return upToTerm;
     }

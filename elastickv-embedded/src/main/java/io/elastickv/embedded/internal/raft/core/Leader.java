@@ -21,8 +21,9 @@ final class Leader {
     /** A proposal counts as small if its size is below {@code 1 / SMALL_PART} of the limit on uncommitted bytes. */
     private static final int SMALL_PART = 64;
     /**
-     * Small proposals may exceed the limit on uncommitted bytes by {@code 1 / RESERVED_PART}. Large values in flight
-     * therefore block neither small writes nor a split that would relieve the load.
+     * Small proposals may exceed the limit on uncommitted bytes by the fraction {@code 1 / RESERVED_PART}. Even if
+     * large values have reached the limit, the leader therefore still accepts small writes and the command for a shard
+     * split that would reduce the load.
      */
     private static final int RESERVED_PART = 8;
 
@@ -88,7 +89,8 @@ final class Leader {
                 return false; // The transfer target did not respond, so let the voters elect a leader.
             }
         }
-        // A request to take over may have been lost. It needs its own timer, because steady reads postpone heartbeats.
+        // The TimeoutNow message to the target of a leadership transfer may have been lost, so it is repeated. The
+        // repetition has its own timer, because under a steady read load the heartbeat timer never expires.
         boolean askAgain = transferTarget != null
                 && transferAsked
                 && s.nowNanos - transferAskedNanos >= s.config.heartbeatIntervalNanos();
@@ -100,8 +102,9 @@ final class Leader {
     }
 
     /**
-     * Returns whether the leader's only pending work is a heartbeat, or the leader has no peers and no pending work.
-     * The responses to the previous heartbeat should have arrived by this time.
+     * Returns whether this is a suitable moment to make an idle group quiescent. The leader must have no pending work
+     * other than a heartbeat that is due, because the responses to the previous heartbeat should have arrived by then.
+     * A leader without peers only needs to have no pending work.
      */
     boolean isOnlyHeartbeatDue() {
         return transferTarget == null && !s.workPending && (s.members.count() == 1 || dueInNanos() <= 0);
@@ -206,7 +209,7 @@ final class Leader {
 
     /**
      * Returns whether this leader is not a voter in the committed configuration. This happens if the leader has removed
-     * itself, or if it is a learner that campaigned as a last resort.
+     * itself, or if it is a learner that campaigned because the voters could not elect a leader.
      */
     private boolean isNoVoter() {
         return !s.members.selfVotes() && s.configurations.latestIndex() <= s.commitIndex;
@@ -241,7 +244,9 @@ final class Leader {
         }
         s.setCommitIndex(index);
         if (index >= termStartIndex) {
-            s.markRecovered(); // This log is now authoritative, so any earlier log loss is resolved.
+            // This leader has committed an entry of its term, so its log defines the group's history. Even if it lost
+            // entries earlier, it has nothing left to recover.
+            s.markRecovered();
         }
         if (!s.members.selfVotes() && isNoVoter() && transferTarget == null) {
             String successor = s.replication.bestVoter();
@@ -316,12 +321,15 @@ final class Leader {
     }
 
     void buildMessages() {
-        // These reads are answered here and not on arrival, because the wall-clock time that decides key expiry must be
-        // read after the requests have arrived.
+        // These are the followers' ReadIndex requests that need no ReadIndex round. They are answered here and not on
+        // arrival, because each response carries the wall-clock time that decides whether a key has expired. That time
+        // must be read after the request has arrived.
         s.reads.answerConfirmed(s.election.term(), s.commitIndex, s.wallMillis, s.out);
-        confirmRound(); // The set of voters may have changed.
+        // A change to the set of voters may have completed the majority for the current ReadIndex round.
+        confirmRound();
         if (s.reads.anyOnLeader() && s.rules.servesReads(s.commitIndex, termStartIndex) && holdsLease()) {
-            s.reads.roundConfirmed(s.election.term(), s.out); // These reads are older.
+            // The lease also confirms the older reads of the ReadIndex round in progress.
+            s.reads.roundConfirmed(s.election.term(), s.out);
             s.reads.answerWaiting(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         }
         while (s.rules.servesReads(s.commitIndex, termStartIndex) && s.reads.startRound(s.commitIndex, s.wallMillis)) {

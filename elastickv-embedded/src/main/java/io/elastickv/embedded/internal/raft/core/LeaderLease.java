@@ -5,14 +5,16 @@ package io.elastickv.embedded.internal.raft.core;
  * member, no later leader can exist. The leader therefore knows every committed entry and can answer reads without a
  * ReadIndex round.
  *
- * <p>Each append request asks for a promise and carries the send time according to the leader's clock. A follower's
- * promise starts when the request arrives, and the follower's next response identifies the request that was granted
- * (see {@link LeasePromise}). The promise therefore lasts at least for the requested duration, measured from the send
- * time. The leader uses only 90 % of that duration, because clock rates differ.
+ * <p>Each append request asks the follower to promise, for a given duration, not to elect another member. The request
+ * carries its send time according to the leader's clock, and the follower's next response echoes that time if it gives
+ * the promise (see {@link LeasePromise}). The follower starts measuring the duration only after the request has
+ * arrived. The leader measures from the send time, so its lease cannot outlast the promise. The leader uses only 90 %
+ * of the duration, because clock rates differ.
  *
  * <p>A leader releases its lease before it transfers the leadership, because the voters may then elect the successor
- * immediately. The leader does not acquire another lease in the same term, because its {@code TimeoutNow} message may
- * be delivered at any later time.
+ * immediately. The leader does not acquire another lease in the same term, even if the transfer seems to have failed.
+ * The {@code TimeoutNow} message, which makes the successor start an election, may still be delivered at any later
+ * time.
  */
 final class LeaderLease {
 

@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.raft.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A follower's promise that supports a {@link LeaderLease}. Until the promise expires, this member neither campaigns
- * nor votes for any member except that leader, even if the leader appears to have failed. Two events end the promise
- * early:
+ * A follower's promise to a leader that allows the leader to hold a {@link LeaderLease}. Until the promise expires,
+ * this member does not campaign and votes for no member except that leader, even if the leader appears to have failed.
+ * Two events end the promise early:
  *
  * <ul>
  *   <li>The leader starts a leadership transfer. The leader always releases its lease first.
@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  *       majority.
  * </ul>
  *
- * <p>The promise is not persisted. After a restart, a member that may have given a promise therefore waits for the
- * longest possible promise to expire.
+ * <p>A follower does not store its promise on disk. If a member may have given a promise before a restart, it therefore
+ * neither votes nor campaigns until the longest possible promise would have expired.
  */
 final class LeasePromise {
 
@@ -34,8 +34,8 @@ final class LeasePromise {
     }
 
     /**
-     * Assumes that, before the restart, this member gave a promise in {@code latestTerm} or earlier that lasts until
-     * {@code latestEndNanos}.
+     * Restores the promise conservatively after a restart, because promises are not stored on disk. This member behaves
+     * as if it had promised, in {@code latestTerm} or earlier, not to vote until {@code latestEndNanos}.
      */
     void forgotten(long latestTerm, long latestEndNanos) {
         if (rules.remembersPromises()) {
@@ -51,8 +51,10 @@ final class LeasePromise {
     }
 
     /**
-     * Ends the promise if the leader of its term, or a later leader, has started a leadership transfer.
-     * {@code electionTerm} is that leader's term plus one.
+     * Handles an election that a leader has started in order to transfer its leadership. If that leader is the one that
+     * received the promise, or a later leader, the promise ends.
+     *
+     * @param electionTerm the term of the election, which is the transferring leader's term plus one
      */
     void electionOrdered(long electionTerm, long nowNanos) {
         if (electionTerm > term) {

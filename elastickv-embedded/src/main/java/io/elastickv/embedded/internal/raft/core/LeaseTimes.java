@@ -1,13 +1,14 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * The durations of leader leases; see {@link LeaderLease}. Leader leases assume that the rates of the members'
- * monotonic clocks differ by at most 10 %.
+ * The durations of leader leases; see {@link LeaderLease}. A follower supports a lease by promising not to vote for
+ * another member while the lease lasts. Leader leases assume that the rates of the members' monotonic clocks differ by
+ * at most 10 %.
  *
  * @param askedNanos the lease duration that this member requests as leader. A value of 0 disables leader leases, and
- *     the member then gives no promises either.
- * @param longestNanos the longest promise that this member gives, or has given before any restart. The member does not
- *     vote for this long after a start, because an earlier promise may still be valid.
+ *     the member then does not grant leases to other leaders either.
+ * @param longestNanos the longest lease that this member grants as a follower, or has granted before any restart. The
+ *     member does not vote for this long after a start, because a lease that it granted earlier may still be valid.
  */
 public record LeaseTimes(long askedNanos, long longestNanos) {
 

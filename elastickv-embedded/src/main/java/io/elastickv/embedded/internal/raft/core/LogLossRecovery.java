@@ -9,31 +9,37 @@ import org.jspecify.annotations.Nullable;
  * the member's log may lack entries that the member has acknowledged, for example because they were never synced. The
  * member must not vote until it has recovered, because its vote could elect a candidate that lacks those entries too.
  *
- * <p>The member asks the leader for the leader's last index. The request carries a unique number, so the response is
- * known to date from after the loss. Every relevant entry that the member ever acknowledged is in the leader's log at
- * or before that index: the entry was either acknowledged to this leader, or it was acknowledged to an earlier leader
- * and is committed or never will be. The member has recovered once its log is durable up to that index. If the leader
- * changes, the member repeats the request. The term and the vote are never lost, so the member's new acknowledgements
- * remain valid during the recovery.
+ * <p>To recover lost entries, the member asks the leader for the leader's last index. The request carries a unique
+ * number, so the response is known to date from after the loss. The member has recovered once its log matches the
+ * leader's log and is durable up to that index. If the leader changes, the member repeats the request. The term and the
+ * vote are never lost, so the member's new acknowledgements remain valid during the recovery.
  *
- * <p>If so many members have a log loss that no leader can be elected, their operators may accept data loss. The
- * members then vote, and each vote reports the terms whose entries may be lost (see {@link Ballot}). The group
- * continues from the log of the elected member. Conflicting entries on other members are treated as if they had never
- * been committed. This applies to their logs and also to their checkpoints, which may be ahead of the logs.
+ * <p>Catching up to the leader's last index restores every lost entry that matters. An entry that the member
+ * acknowledged to the current leader is in that leader's log. An entry that the member acknowledged to an earlier
+ * leader is either in the current leader's log too, or it will never be committed.
  *
- * <p>A member therefore never assumes that its committed entries match those of the leader. It serves reads and
- * acknowledges entries only as far as it has verified the match (see {@link Follower}). If the leader's messages do not
- * allow that verification, the member sends the request described above. The leader then probes backward from the end
- * of its log until both logs match. If the match precedes the member's whole log, or the member has committed a
- * different entry, the member discards its data and receives the leader's state (see {@link CoreState#contradicted}).
+ * <p>If so many members have lost the tails of their logs that no leader can be elected, their operators may accept
+ * data loss. The members then vote, and each vote reports the terms whose entries may be lost (see {@link Ballot}). The
+ * group continues from the log of the elected member. Conflicting entries on other members are treated as if they had
+ * never been committed. This applies to their logs and also to their checkpoints, which may be ahead of the logs.
+ *
+ * <p>Because an operator may have accepted data loss, a member never assumes that its committed entries match those of
+ * the leader. It serves reads and acknowledges entries only as far as it has verified the match (see {@link Follower}).
+ * If the leader's messages do not allow that verification, the member sends a {@link MemoryLost} request. The leader
+ * then searches backward from the end of its log for an entry that both logs contain.
+ *
+ * <p>If the member's log has no entry in common with the leader's log, or the member has committed a different entry
+ * than the leader, the member's core stops. Under the conditions that {@link CoreState#contradicted} describes, the
+ * member then discards its data and receives the leader's state.
  */
 final class LogLossRecovery {
 
     /**
-     * The number of election timeouts for which a leader's history may appear to differ although it does not. There are
-     * two causes. First, the leader needs time to probe backward from the end of its log after a request. Second, a
-     * deposed leader may lack entries that its successor has committed and that this member has in a snapshot, and the
-     * deposed leader takes up to one election timeout to step down.
+     * The number of election timeouts for which this member tolerates a new leader whose log appears to have no entry
+     * in common with the local log. After this time the core stops. The appearance can be temporary for two reasons.
+     * First, the leader needs time to search backward from the end of its log for a matching entry. Second, the leader
+     * may have been deposed, while this member already has a snapshot with entries from the successor. A deposed leader
+     * takes up to one election timeout to step down.
      */
     private static final int VERIFICATION_TIMEOUTS = 3;
 
@@ -99,7 +105,10 @@ final class LogLossRecovery {
         }
     }
 
-    /** Restarts an unfinished recovery, because the snapshot may have changed the end of the log and its content. */
+    /**
+     * Handles the installation of a snapshot. If this member is still recovering lost entries, it asks the leader again
+     * how far it must catch up, because the snapshot may have changed the end of the log and its content.
+     */
     void snapshotInstalled() {
         recovered();
         if (isLost()) {
@@ -130,8 +139,10 @@ final class LogLossRecovery {
         if (!asked) {
             return 0;
         }
-        // An acknowledgement from before the loss may have reached the leader after the request. The leader's append
-        // requests then stop matching, so the request must be repeated.
+        // The request makes the leader discard this member's earlier acknowledgements. However, a delayed
+        // acknowledgement from before the loss may reach the leader after the request. The leader then assumes that
+        // this member has entries that it has lost, and the leader's append requests stop matching. The request is
+        // therefore repeated if no append request has matched for some time.
         return answered
                 ? matchedAtNanos + s.config.electionTimeoutNanos() / 2 - s.nowNanos
                 : askedAtNanos + s.config.heartbeatIntervalNanos() - s.nowNanos;

@@ -24,8 +24,9 @@ public sealed interface MemberChange {
     record Remove(String member) implements MemberChange {}
 
     /**
-     * Increases the configuration's version without changing the members. The new version proves to a replica that was
-     * created for an earlier version that the replica is not a member.
+     * Increases the configuration's version without changing the members. This change lets a node delete a leftover
+     * replica that is not a member of the group. That replica was created for an earlier configuration version, so a
+     * higher version that does not list the replica proves that the replica is not a member.
      *
      * @param member the name of that replica, which must not be a member
      */

@@ -3,9 +3,10 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.List;
 
 /**
- * Assigns an ordinal to each member of the current configuration. Acknowledgements are stored in arrays that are
- * indexed by ordinal, so a member that responds twice still counts once. The voters' ordinals start at 0, and the
- * learners' ordinals follow. Ordinals are valid until the next call to {@link #use}.
+ * Numbers the members of the current configuration. A member's number is called its ordinal. Acknowledgements are
+ * stored in arrays that are indexed by ordinal, so a member that responds twice still counts once. The voters' ordinals
+ * start at 0, and the learners' ordinals follow. The members are renumbered whenever {@link #use} sets a new
+ * configuration.
  */
 final class Members {
 
@@ -40,12 +41,17 @@ final class Members {
         return names.length;
     }
 
-    /** Returns the number of voters. A member is a voter if its ordinal is below this number. */
+    /**
+     * Returns the number of voters. The voters come first in the member list, so a member is a voter if its position is
+     * below this number.
+     */
     int voters() {
         return voters;
     }
 
-    /** Returns the local member's ordinal, or -1 if the local member is not in the configuration. */
+    /**
+     * Returns the local member's position in the member list, or -1 if the local member is not in the configuration.
+     */
     int self() {
         return self;
     }
@@ -67,7 +73,7 @@ final class Members {
         return ordinal >= 0 && ordinal < voters;
     }
 
-    /** Returns the ordinal of the named member, or -1 if the name is not in the configuration. */
+    /** Returns the position of the named member in the member list, or -1 if the name is not in the configuration. */
     int ordinal(String name) {
         for (int i = 0; i < names.length; i++) {
             if (names[i].equals(name)) {

@@ -44,7 +44,7 @@ final class MessageDispatch {
     /**
      * Handles a message from the member {@code from}.
      *
-     * @param sender the ordinal of {@code from}, or -1 if the sender is not in the configuration
+     * @param sender the position of {@code from} in {@link Members}, or -1 if the sender is not in the configuration
      */
     void handle(String from, int sender, RaftMessage message) {
         if (message instanceof PreVoteRequest m) {
@@ -100,7 +100,8 @@ final class MessageDispatch {
                 elections.onTimeoutNow();
             }
         } else if (message instanceof Quiesce) {
-            quiescence.wake(from); // This member cannot become quiescent yet.
+            // This member cannot become quiescent yet, so it makes the leader resume its heartbeats.
+            quiescence.wake(from);
         } else if (message instanceof SnapshotRequired m) {
             if (follows(from, m)) {
                 snapshotNeed.required(m.leastIndex());

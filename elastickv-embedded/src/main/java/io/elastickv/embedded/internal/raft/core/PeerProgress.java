@@ -5,8 +5,8 @@ package io.elastickv.embedded.internal.raft.core;
  *
  * @param peer the follower's name
  * @param voter true for a voter and false for a learner
- * @param remembers false if the follower has reported a log loss and has not yet recovered the entries; the follower
- *     does not vote during that time
+ * @param remembers false if the follower has reported that it may have lost acknowledged entries and has not yet
+ *     recovered them; the follower does not vote during that time
  * @param caughtUp whether the follower keeps up with the leader's log, so that a learner may be promoted (Ongaro,
  *     4.2.1)
  * @param state how the leader sends entries to the follower
@@ -36,7 +36,10 @@ public record PeerProgress(
          * The follower's log may differ. The leader sends one request at a time until it finds where the logs match.
          */
         PROBE,
-        /** The logs match. The leader pipelines requests up to the limits of the append window. */
+        /**
+         * The logs match. The leader sends requests without waiting for responses, up to the configured limits on
+         * requests and bytes in flight.
+         */
         REPLICATE,
         /** The follower needs entries that the leader has already compacted. */
         NEEDS_SNAPSHOT

@@ -15,8 +15,9 @@ final class Progress {
     long matchIndex;
     long nextIndex;
     /**
-     * Whether a probe is in flight. In the PROBE state, no further request is sent until the response arrives or the
-     * next heartbeat is due.
+     * Whether a probe is in flight. A probe is an append request that tests where the follower's log matches the
+     * leader's log. While the leader is probing, it sends no further request until the response arrives or the next
+     * heartbeat is due.
      */
     boolean probeOutstanding;
 
@@ -38,7 +39,10 @@ final class Progress {
     /** The time at which the follower was last notified that it needs a snapshot. */
     long snapshotNoticeNanos;
 
-    /** The index up to which a follower with a log loss must acknowledge entries to have recovered. */
+    /**
+     * If the follower has lost the tail of its log, the index up to which it must acknowledge entries to count as
+     * recovered.
+     */
     private long recoverUpTo;
 
     private long catchUpTarget;

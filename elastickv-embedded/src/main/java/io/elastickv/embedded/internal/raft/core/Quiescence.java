@@ -11,12 +11,16 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.Quiesce;
 final class Quiescence {
 
     /**
-     * The number of election timeouts after which the leader announces the quiescence again. The renewal is needed
-     * because a replica can stop while its node keeps running, which the failure detector does not notice.
+     * The number of election timeouts after which the leader of an idle group repeats its announcement that heartbeats
+     * are suspended. The repetition shows the followers that the leader is still running. A replica can stop while its
+     * node keeps running, and the failure detector notices only the failure of a whole node.
      */
     static final int RENEWAL_TIMEOUTS = 5;
 
-    /** The number of election timeouts for which a follower waits for a renewal. */
+    /**
+     * The number of election timeouts for which a follower of an idle group waits for the leader to repeat its
+     * announcement that heartbeats are suspended. After this time, the follower resumes its election timer.
+     */
     static final int RENEWAL_WAIT_TIMEOUTS = RENEWAL_TIMEOUTS + 2;
 
     private final CoreState s;
@@ -38,7 +42,10 @@ final class Quiescence {
         return quiescent;
     }
 
-    /** Returns the time at which the leader must renew the quiescence, or at which a follower ends it. */
+    /**
+     * Returns the deadline of a quiescent member. At this time, a leader must repeat its announcement that heartbeats
+     * are suspended, and a follower that has received no new announcement resumes its election timer.
+     */
     long untilNanos() {
         return untilNanos;
     }
@@ -67,7 +74,8 @@ final class Quiescence {
     /** Starts or renews the quiescence on the leader, and notifies the followers. */
     void announce() {
         quiescent = true;
-        // Align the renewal to a multiple of the period, so that the renewals of all groups on this node share a frame.
+        // The next announcement is aligned to a multiple of the interval between announcements, so that the
+        // announcements of all groups on this node are sent together.
         long period = RENEWAL_TIMEOUTS * s.config.electionTimeoutNanos();
         untilNanos = s.nowNanos + period - Math.floorMod(s.nowNanos, period);
         for (int i = 0; i < s.members.count(); i++) {
@@ -92,8 +100,9 @@ final class Quiescence {
     }
 
     /**
-     * Wakes another member by sending it an append response that acknowledges no entries. The term in the response also
-     * makes a stale leader step down.
+     * Makes another member of a quiescent group resume its heartbeats or its election timer. This member sends an
+     * append response that acknowledges no entries for that purpose. The term in the response also makes a stale leader
+     * step down.
      */
     void wake(String member) {
         s.out.send(member, new AppendResponse(s.election.term(), 0, true, 0, 0, 0, 0, 0));

@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  *     proposals
  * @param maxUncommittedBytes the size of the uncommitted entries of the current term above which the leader rejects
  *     proposals. Small proposals may exceed the limit by an eighth, and the limit does not apply if no entry is
- *     uncommitted. The leader also rejects proposals if the entries that wait for its own disk make the cache exceed
- *     {@code maxCachedEntryBytes} by this amount.
+ *     uncommitted. While entries are waiting for the leader's own disk, the leader also rejects a proposal that would
+ *     grow the entry cache beyond {@code maxCachedEntryBytes} plus this limit.
  * @param maxCachedEntryBytes the size of the entry cache. The cache grows beyond this size while entries are not yet
  *     both durable and committed.
  * @param preferredLeader the member that campaigns first when the whole group starts, or null
  * @param leases the durations of leader leases, or {@link LeaseTimes#NONE} to disable them
- * @param maxSmallAppendBytes the size of the largest append that uses the fast connection instead of the bulk
- *     connection
+ * @param maxSmallAppendBytes the size of the largest append request that uses the connection for small messages; larger
+ *     requests use the bulk connection
  */
 public record RaftConfig(
         String self,
@@ -42,7 +42,8 @@ public record RaftConfig(
         int maxSmallAppendBytes) {
 
     /**
-     * The default of {@link #maxSmallAppendBytes}. It leaves room for headers below the transport's limit of 32 KiB.
+     * The default of {@link #maxSmallAppendBytes}. The transport treats messages of up to 32 KiB as small, and this
+     * value leaves room for the headers.
      */
     public static final int MAX_SMALL_APPEND_BYTES = 31 << 10;
 

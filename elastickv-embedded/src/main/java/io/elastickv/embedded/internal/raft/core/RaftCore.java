@@ -11,12 +11,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Raft state machine of one group member. The core consumes events and produces {@link Effects}.
+ * The Raft algorithm for one group member. The core performs no I/O. It consumes events and produces {@link Effects},
+ * which describe the log writes, messages and other actions that the caller must perform.
  *
- * <p>The host, which is the code that drives the core, calls the event methods. Once per event-loop iteration, the host
- * calls {@link #takeEffects()} and executes the effects. The event methods only record the pending work. Messages are
- * built when the effects are taken, so that the work of a whole iteration is batched for each peer. The core is
- * deterministic: the same settings, restored state, events and random generator always produce the same effects.
+ * <p>The code that drives the core, called the host, passes each event to a method of this class. These methods only
+ * record the pending work. Once per event-loop iteration, the host calls {@link #takeEffects()} and performs the
+ * returned actions. Messages are built only during that call, so that the work of a whole iteration is batched for each
+ * peer. The core is deterministic: the same settings, restored state, events and random generator always produce the
+ * same effects.
  *
  * <p>The core extends basic Raft (Ongaro, chapter 3) with these features:
  *
@@ -30,10 +32,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>log compaction, and snapshots that the follower fetches (chapter 5)
  * </ul>
  *
- * <p>The core never assumes that a write is durable. Votes and acknowledgements count only after {@link #durable} or
- * {@link #hardStateDurable} has reported the write. If a Raft invariant is violated, which only data loss on disk or a
- * bug can cause, the core throws {@link IllegalStateException}. Every later event then throws too, and the host must
- * stop the replica.
+ * <p>The core never assumes that a write is durable. Votes and acknowledgements count only after the caller has
+ * reported the write through {@link #durable} or {@link #hardStateDurable}. If a Raft invariant is violated, which only
+ * data loss on disk or a bug can cause, the core throws {@link IllegalStateException}. Every later event then throws
+ * too, and the caller must stop the replica.
  *
  * <p>This class only dispatches the events. The decisions are made in {@link Elections}, {@link Leader},
  * {@link Replication} and {@link Follower}. This class is not thread-safe.
@@ -41,8 +43,8 @@ import org.jspecify.annotations.Nullable;
 public final class RaftCore {
 
     /**
-     * The number of unneeded entries that stay cached, so that a new leader can send recent entries to lagging
-     * followers without a disk read.
+     * The number of already applied entries that stay cached. If this member becomes the leader, it can then send
+     * recent entries to lagging followers without a disk read.
      */
     static final int SPARE_ENTRIES = 256;
 
@@ -97,8 +99,9 @@ public final class RaftCore {
             s.promise.forgotten(reportedTerm, nowNanos + config.leases().longestNanos());
         }
         if (s.log.lastTerm() > s.election.term()) {
-            // A member that stored an entry of a term has been in that term and may have voted in it. The member must
-            // therefore not vote again in that term, and must reject leaders of earlier terms.
+            // The log contains an entry of a later term than the stored term. This member has therefore been in that
+            // later term and may have voted in it. It adopts the term in order to reject earlier leaders, and records a
+            // vote for itself so that it cannot vote a second time.
             s.election.enterTerm(s.log.lastTerm());
             s.election.vote(config.self());
             s.out.setPersist(s.election.hardState());
@@ -108,8 +111,8 @@ public final class RaftCore {
     // ------------------------------------------------------------------------------------------------ events
 
     /**
-     * Advances the clock. The host must call this method before the other events of an event-loop iteration. The host
-     * must also call it at least twice per heartbeat interval, or else at {@link #nextDeadlineNanos()}.
+     * Advances the clock. This method must be called before the other events of an event-loop iteration. It must also
+     * be called either at least twice per heartbeat interval or at the time that {@link #nextDeadlineNanos()} returns.
      *
      * @param nowNanos the monotonic time; a value that is earlier than the previous value is ignored
      * @param wallMillis the wall-clock time in milliseconds since the epoch, which the core only passes on, mainly with
@@ -171,17 +174,17 @@ public final class RaftCore {
     }
 
     /**
-     * Allows the group to become {@linkplain #isQuiescent quiescent} while this member is the leader. The host may call
-     * this method only if all members support quiescence.
+     * Allows the group to become {@linkplain #isQuiescent quiescent} while this member is the leader, which suspends
+     * the heartbeats while the group is idle. This method may be called only if all members support quiescence.
      */
     public void allowQuiescence() {
         quiescence.allow();
     }
 
     /**
-     * Sets the command that marks an accepted data loss in the log. If a new leader may lack committed entries of
-     * earlier terms, its term starts with this command instead of a no-op. The state machine therefore learns of the
-     * loss before it applies any later command (ADR 0033).
+     * Sets the command that records a data loss in the log. After an operator has accepted data loss, a leader can be
+     * elected although it may lack committed entries. Such a leader starts its term with this command instead of a
+     * no-op. The state machine therefore learns of the loss before it applies any later command (ADR 0033).
      *
      * @param marker creates the command from the wall-clock time, or returns an empty value if not all members support
      *     the command
@@ -196,7 +199,8 @@ public final class RaftCore {
      */
     public void wake() {
         if (quiescence.end() && !s.election.isLeader()) {
-            // The leader's silence was intended, so it must not count toward the election timeout.
+            // The leader sent no heartbeats because the group was quiescent, so that time must not count toward the
+            // election timeout.
             s.election.heardFromLeader(s.nowNanos);
             // Wake the leader so that it sends heartbeats. Wake the other followers too, because their election timers
             // must run if the leader has failed.
@@ -220,10 +224,10 @@ public final class RaftCore {
     }
 
     /**
-     * Becomes the leader, without an election, for the first term of a group that a split has created. Every member of
-     * such a group starts in that term with a vote for the same member, so no other member can be elected in it (ADR
-     * 0017). The host must not call this method after this member has restarted, because the member may have lost
-     * entries that it proposed in that term.
+     * Makes this member the first leader of a group that a shard split has created, without an election. Every member
+     * of such a group starts in the same term and with a vote for the same member, so no other member can be elected in
+     * that term (ADR 0017). This method must not be called after this member has restarted. The member may have lost
+     * entries that it proposed in the first term, and could then propose different entries at the same indexes.
      *
      * @return true on success, or false if the term was assigned to another member or has ended
      */
@@ -233,9 +237,9 @@ public final class RaftCore {
     }
 
     /**
-     * Notifies the first leader of a group that a split has created that this member exists, because the leader's
-     * earlier messages to this member were dropped. This method has no effect if the first term has ended or a leader
-     * is already known.
+     * Notifies the first leader of a new group that this member has been created. After a shard split, the leader may
+     * start before the other members exist, and its messages to them are dropped until then. This method has no effect
+     * if the first term has ended or a leader is already known.
      */
     public void announceAfterSplit() {
         s.checkUsable();
@@ -265,7 +269,9 @@ public final class RaftCore {
         if (message instanceof Quiesce m && messages.follows(from, m) && follower.agrees() && quiescence.follow(m)) {
             return;
         }
-        // An idle group also receives heartbeat responses, so they do not count as activity.
+        // Any message counts as activity that keeps the group from becoming quiescent, except for append responses,
+        // because an idle group also receives responses to its heartbeats. If the group is already quiescent, an append
+        // response wakes it too.
         if (quiescence.isQuiescent() || !(message instanceof AppendResponse)) {
             wake();
         }
@@ -301,7 +307,7 @@ public final class RaftCore {
     }
 
     /**
-     * Discards the log up to and including {@code index}. The host must have a durable checkpoint at that index. This
+     * Discards the log up to and including {@code index}. The caller must have a durable checkpoint at that index. This
      * method has no effect if those entries have already been discarded.
      *
      * @throws IllegalArgumentException if {@code index} has not been applied
@@ -319,8 +325,8 @@ public final class RaftCore {
 
     /**
      * Returns whether a snapshot at {@code index} may be installed. The snapshot must be newer than the applied state
-     * and must not leave a gap before the log. The host must call this method immediately before it replaces the state
-     * machine's state, with no other event before {@link #snapshotInstalled}.
+     * and must not leave a gap before the log. The caller must check this immediately before it replaces the state
+     * machine's state, and must pass no other event to the core until it has called {@link #snapshotInstalled}.
      */
     public boolean acceptsSnapshot(long index) {
         return s.rules.acceptsSnapshot(index, s.appliedIndex) && index >= s.log.firstIndex() - 1;
@@ -347,15 +353,16 @@ public final class RaftCore {
                     + ", but this member has term " + known);
         }
         if (term > s.election.term()) {
-            // As at startup, having an entry of a term implies being in that term.
+            // The snapshot ends with an entry of a later term. A member's term must never be lower than the term of its
+            // entries, so this member adopts that term.
             elections.becomeFollower(term, null);
         }
         boolean suffixKept = index <= s.log.lastIndex() && s.rules.keepsSuffix(known == term);
         if (s.election.isLeader() && suffixKept) {
             leader.snapshotCommits(index);
         } else if (s.election.role() != Role.FOLLOWER) {
-            // Either the log with which this member campaigned is discarded, or the member has been deposed without
-            // noticing.
+            // This member is campaigning or leading, and must stop. Either the snapshot replaces the log on which its
+            // campaign was based, or the snapshot shows that another leader has been elected in the meantime.
             elections.becomeFollower(s.election.term(), null);
         }
         s.installSnapshot(index, term, configuration, suffixKept);
@@ -417,8 +424,8 @@ public final class RaftCore {
 
     /**
      * Reports that the log is durable up to the entry with the given index and term. The report is ignored if that
-     * entry has since been replaced. The host may report an entry only if the preceding {@link Effects#persist()} is
-     * durable too.
+     * entry has since been replaced. The caller may report an entry only if the term and vote that were to be written
+     * before it ({@link Effects#persist()}) are durable too.
      */
     public void durable(long index, long term) {
         s.checkUsable();
@@ -480,9 +487,13 @@ public final class RaftCore {
     }
 
     /**
-     * Reports that the transport had no room for a {@linkplain Effects.Outbound#bulk() bulk message} of the effects
-     * that were taken last. The core sends the entries again later. The host must drop the remaining bulk messages of
-     * those effects to the same peer, which would only be rejected, and report each of them too.
+     * Reports that the transport dropped a {@linkplain Effects.Outbound#bulk() large message} because its send queue
+     * was full. The message must come from the most recent call to {@link #takeEffects()}. The core sends the entries
+     * again later.
+     *
+     * <p>After the transport has dropped one large message, the peer would reject the following ones because of the
+     * gap. The caller must therefore also drop and report each remaining large message to that peer from the same
+     * {@link Effects}.
      */
     public void bulkRefused(Effects.Outbound refused) {
         s.checkUsable();
@@ -539,12 +550,12 @@ public final class RaftCore {
     }
 
     /**
-     * Takes the effects like {@link #takeEffects()}, and also uses leader leases. A leader may answer reads under its
-     * lease, and a follower may grant a lease. If {@linkplain RaftConfig#leases() leader leases} are disabled, the two
-     * methods are equivalent.
+     * Returns the accumulated actions like {@link #takeEffects()}, and uses the given clock reading for leader leases.
+     * A leader may answer reads under its lease, and a follower may grant a lease. If {@linkplain RaftConfig#leases()
+     * leader leases} are disabled, the two methods are equivalent.
      *
-     * @param nowNanos a reading of the clock of {@link #tick} that was taken after the last event. An older reading
-     *     could make an expired lease appear valid.
+     * @param nowNanos the current time on the same monotonic clock as for {@link #tick}. The clock must have been read
+     *     after the last event, because an older reading could make an expired lease appear valid.
      */
     public Effects takeEffects(long nowNanos) {
         s.readNanos = nowNanos - s.nowNanos > 0 ? nowNanos : s.nowNanos;
@@ -598,8 +609,8 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether {@link #progress()} is up to date. On a leader, the progress is stale during a quiescence and
-     * until the followers have responded afterwards.
+     * Returns whether the followers' {@link #progress()} is up to date. On a leader, the progress is stale while the
+     * group is quiescent (idle, without heartbeats), and afterwards until the followers have responded to a heartbeat.
      */
     public boolean isProgressCurrent() {
         return !s.election.isLeader() || (!isQuiescent() && !s.replication.awaitsContact(s.nowNanos));
@@ -657,8 +668,8 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether the state that precedes the log's first entry is missing. If so, no entry can be applied until a
-     * snapshot is installed.
+     * Returns whether the state machine lacks entries that have already been compacted from the log, because their
+     * checkpoint is missing. If so, no entry can be applied until a snapshot is installed.
      */
     public boolean stateLost() {
         return s.stateLost();
@@ -666,7 +677,7 @@ public final class RaftCore {
 
     /**
      * Returns whether this member has yet to recover acknowledged entries that it may have lost from the tail of its
-     * log. The host must persist this condition. If the member restarts while the result is true,
+     * log. The caller must store this condition durably. If the member restarts while the result is true,
      * {@link RestoredState#memoryLost()} must be true again.
      */
     public boolean memoryLost() {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The core's in-memory view of its log. The view holds the term of every entry, as runs of equal terms, and caches the
- * newest entries in a ring buffer. Older entries exist only in the host's log on disk.
+ * newest entries in a ring buffer. Older entries exist only in the log on disk.
  *
  * <p>An entry is evicted from the cache only after it is both durable and committed. An uncommitted entry that was
  * appended since the last restart can therefore be sent without a disk read, and no entry leaves memory before it is on
@@ -87,9 +87,10 @@ final class RaftLog {
     }
 
     /**
-     * Returns the highest index that is at most {@code index} and whose term is at most {@code term}. No later entry
-     * can match a log that has {@code term} at {@code index}. The leader and the follower both use this method to skip
-     * whole terms when they search for the last matching entry (Ongaro, end of 3.5).
+     * Returns the index of the last entry that could match another member's log, given that the other log has an entry
+     * of {@code term} at {@code index}. The result is the highest index that is at most {@code index} and whose term is
+     * at most {@code term}. The leader and the follower both use this method to skip whole terms when they search for
+     * the last matching entry (Ongaro, end of 3.5).
      */
     long lastIndexNotAbove(long index, long term) {
         long at = Math.min(index, lastIndex);

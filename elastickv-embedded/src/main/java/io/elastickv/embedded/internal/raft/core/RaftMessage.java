@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.List;
 
 /**
- * A message between two members of a Raft group. A message does not contain its sender or receiver. The host transports
- * both separately and identifies the sender by member name, never by network address.
+ * A message between two members of a Raft group. A message does not contain its sender or receiver. The transport
+ * conveys both separately and identifies the sender by member name, never by network address.
  *
  * <p>The network may lose, duplicate, reorder and delay messages, but it must not forge or corrupt them.
  */
@@ -29,7 +29,8 @@ public sealed interface RaftMessage {
      * @param term the voter's own term
      * @param campaignTerm the term in the request
      * @param granted whether the voter would vote for the candidate
-     * @param forgottenUpToTerm the voter's {@link LogLoss#upToTerm}, if the pre-vote is granted
+     * @param forgottenUpToTerm in a granted pre-vote, the highest term whose entries the voter may have lost, or 0 if
+     *     its log is intact; see {@link LogLoss#upToTerm}
      */
     record PreVoteResponse(long term, long campaignTerm, boolean granted, long forgottenUpToTerm)
             implements RaftMessage {
@@ -57,7 +58,8 @@ public sealed interface RaftMessage {
      *
      * @param term the voter's term
      * @param granted whether the voter voted for the candidate in that term
-     * @param forgottenUpToTerm the voter's {@link LogLoss#upToTerm}, if the vote is granted
+     * @param forgottenUpToTerm in a granted vote, the highest term whose entries the voter may have lost, or 0 if its
+     *     log is intact; see {@link LogLoss#upToTerm}
      */
     record VoteResponse(long term, boolean granted, long forgottenUpToTerm) implements RaftMessage {
 
@@ -180,8 +182,8 @@ public sealed interface RaftMessage {
 
     /**
      * Notifies a follower that it must fetch a snapshot, because the leader has compacted entries that the follower
-     * needs. The host transfers the snapshot. The leader repeats this message with each heartbeat while the need
-     * persists.
+     * needs. The snapshot itself is transferred separately from the Raft messages. The leader repeats this message with
+     * each heartbeat while the need persists.
      *
      * @param term the leader's term
      * @param leastIndex the minimum index that the snapshot must include; the leader's log starts after this index
@@ -199,12 +201,13 @@ public sealed interface RaftMessage {
     record MemoryLost(long term, long context) implements RaftMessage {}
 
     /**
-     * The response to a {@link MemoryLost} request.
+     * The leader's response to a {@link MemoryLost} request from a member that may have lost the tail of its log.
      *
      * @param term the leader's term
      * @param context the identifier from the request
-     * @param lastIndex the index of the leader's last entry. Every relevant entry that the requester has ever
-     *     acknowledged is at or before this index.
+     * @param lastIndex the index of the leader's last entry. The requester has recovered once it has the leader's log
+     *     up to this index, because any entry that it acknowledged earlier is either in that range or will never be
+     *     committed.
      */
     record RecoverUpTo(long term, long context, long lastIndex) implements RaftMessage {}
 }

@@ -51,10 +51,12 @@ public final class RaftMessageCodec {
     private static final byte QUIESCE = 13;
 
     /**
-     * The marker that precedes optional fields which the first release does not know. The marker follows the original
-     * fields and is written only if the optional value is not zero. No message starts with this byte, and the first
-     * release stops reading before the marker. In a vote response, the optional field is the highest term whose entries
-     * the voter may have lost. In append requests and responses, the optional fields describe the leader lease.
+     * The marker byte that follows a message's original fields if optional fields come next. The first release does not
+     * know the optional fields and stops reading before the marker. The marker is written only if an optional value is
+     * not zero. No message starts with this byte, so a decoder cannot mistake the next message for optional fields.
+     *
+     * <p>In a vote response, the optional field is the highest term whose entries the voter may have lost. In append
+     * requests and responses, the optional fields describe the leader lease.
      */
     private static final byte MORE = 0;
 

@@ -6,15 +6,18 @@ import org.jspecify.annotations.Nullable;
  * Implements the ReadIndex protocol (Ongaro, 6.4), which provides linearizable reads without writing log entries or
  * relying on clocks.
  *
- * <p>On the leader, all pending reads join the next ReadIndex round, including the reads that followers have forwarded.
- * Each round has a number, which every append request carries and every response echoes. A round is confirmed when a
- * majority has responded to a request of that round or a later round. The confirmation proves that no newer leader
- * existed when the round began. Only one round is in progress at a time. Reads that arrive in the meantime share the
- * next round, so the number of rounds adapts to the load.
+ * <p>The leader confirms its leadership in ReadIndex rounds, in which it sends an append request to each follower and
+ * waits for a majority to respond. All pending reads join the next round, including the reads that followers have
+ * forwarded. Only one round is in progress at a time. Reads that arrive in the meantime share the next round, so the
+ * number of rounds adapts to the load.
  *
- * <p>On a follower, all pending reads share one request to the leader, and only one request is in flight at a time. If
- * the leader and the follower together form a majority, the request needs no round; see
- * {@link Rules#confirmsItsOwnReads}.
+ * <p>Each ReadIndex round has a number, which every append request carries and every response echoes. A round is
+ * confirmed when a majority has echoed its number or a higher number. The confirmation proves that no newer leader
+ * existed when the round began.
+ *
+ * <p>On a follower, all pending reads share one ReadIndex request to the leader, and only one request is in flight at a
+ * time. If the leader and the follower together form a majority, the leader responds without contacting the other
+ * followers; see {@link Rules#confirmsItsOwnReads}.
  */
 final class ReadRounds {
 
@@ -148,7 +151,10 @@ final class ReadRounds {
         return new RaftMessage.ReadIndexRequest(term, forwardContext);
     }
 
-    /** Postpones a retransmission that is due, because the follower could not use the response yet. */
+    /**
+     * Postpones the retransmission of the follower's ReadIndex request. The follower cannot use a response until it has
+     * verified that its committed entries match the leader's log.
+     */
     void holdRequest(long nowNanos) {
         if (nowNanos - forwardSentNanos >= resendNanos) {
             forwardSentNanos = nowNanos;

@@ -14,7 +14,10 @@ final class Replication {
     private final Members members;
     private final RaftLog log;
     private final LeaderLease lease;
-    /** The progress of each member, indexed by ordinal. The local member's element is unused. */
+    /**
+     * The progress of each member, indexed by the member's position in {@link Members}. The local member's element is
+     * unused.
+     */
     private Progress[] peers = {};
 
     private long[] scratch = {};
@@ -78,8 +81,9 @@ final class Replication {
     }
 
     /**
-     * Returns the highest index that is durable on a majority of the voters. The leader counts with
-     * {@code ownDurableIndex}.
+     * Returns the highest index that is durable on a majority of the voters.
+     *
+     * @param ownDurableIndex the index up to which the leader's own log is durable
      */
     long majorityIndex(long ownDurableIndex) {
         int n = members.voters();
@@ -155,8 +159,8 @@ final class Replication {
     }
 
     /**
-     * Returns whether heartbeats resumed less than half an election timeout ago and a reachable follower has not
-     * responded yet.
+     * Returns whether the leader is still waiting for a reachable follower's first response after an idle group has
+     * resumed its heartbeats. The leader waits for at most half an election timeout.
      */
     boolean awaitsContact(long nowNanos) {
         for (Progress peer : peers) {
@@ -259,7 +263,10 @@ final class Replication {
         peer.probeFrom(Math.max(candidate, peer.matchIndex) + 1);
     }
 
-    /** Returns whether a rejection concerns a message from before the last acknowledgement or the last rewind. */
+    /**
+     * Returns whether a follower's rejection is obsolete. That is the case if the leader sent the rejected request
+     * before it received the follower's latest acknowledgement, or before it last moved the follower's next index back.
+     */
     private static boolean isStale(Progress peer, long rejectedIndex, boolean acknowledged) {
         if (rejectedIndex == peer.nextIndex - 1) {
             return false;

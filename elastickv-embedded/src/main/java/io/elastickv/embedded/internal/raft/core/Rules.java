@@ -35,9 +35,10 @@ class Rules {
     }
 
     /**
-     * Returns whether a follower's ReadIndex request can be answered without a ReadIndex round. The follower was in the
-     * leader's term when it sent the request, and the leader is in that term when it responds. Both events happen after
-     * the reads began. If the two members form a majority, a round would therefore prove nothing more.
+     * Returns whether the leader may answer a follower's ReadIndex request without contacting the other followers. That
+     * is allowed if the leader and this follower together form a majority. The follower was in the leader's term when
+     * it sent the request, and the leader is still in that term when it responds. Both events happen after the reads
+     * began, so this majority has already confirmed the leadership for these reads.
      */
     boolean confirmsItsOwnReads(boolean bothVote, int quorum) {
         return bothVote && quorum <= 2;
@@ -57,18 +58,25 @@ class Rules {
     }
 
     /**
-     * Returns whether a leader releases its leader lease when it instructs another member to campaign (Ongaro, 6.4.1).
+     * Returns whether a leader releases its leader lease when it instructs another member to campaign as part of a
+     * leadership transfer (Ongaro, 6.4.1).
      */
     boolean releasesLease() {
         return true;
     }
 
-    /** Returns whether a member refuses to vote for other candidates while its leader lease promise is valid. */
+    /**
+     * Returns whether a member that has granted a leader lease refuses to vote for other candidates until the lease
+     * expires.
+     */
     boolean keepsPromises() {
         return true;
     }
 
-    /** Returns whether a member honors the promises that it may have given before a restart. */
+    /**
+     * Returns whether a restarted member refrains from voting until any leader lease that it may have granted before
+     * the restart has expired.
+     */
     boolean remembersPromises() {
         return true;
     }
@@ -115,7 +123,10 @@ class Rules {
         return false;
     }
 
-    /** Returns whether the leader repeats a snapshot notice even while reads keep postponing its heartbeats. */
+    /**
+     * Returns whether the leader uses a separate timer to remind a follower that it needs a snapshot. The heartbeat
+     * timer is not sufficient, because the messages for a steady stream of reads keep restarting that timer.
+     */
     boolean repeatsSnapshotNoticeUnderLoad() {
         return true;
     }

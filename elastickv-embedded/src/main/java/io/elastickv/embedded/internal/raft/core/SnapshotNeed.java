@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.raft.core;
 
 import org.jspecify.annotations.Nullable;
 
-/** Tracks whether this member needs a snapshot, and decides when to ask the host to fetch the snapshot. */
+/** Tracks whether this member needs a snapshot, and decides when the core requests that the snapshot be fetched. */
 final class SnapshotNeed {
 
     private final CoreState s;
@@ -41,7 +41,7 @@ final class SnapshotNeed {
         retryAtNanos = s.nowNanos + s.config.heartbeatIntervalNanos();
     }
 
-    /** Asks the host to fetch a snapshot if a request is due. */
+    /** Adds a request to fetch a snapshot from {@code leader} to the core's output, if a request is due. */
     void build(String leader) {
         if (dueInNanos(leader) <= 0) {
             fetching = true;

@@ -3,14 +3,15 @@ package io.elastickv.embedded.internal.raft.log;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides how long the writer thread waits for more batches before it writes a frame, so that one sync covers more
- * batches. Like PostgreSQL's {@code commit_delay}, the delay applies only under load, when more batches are likely to
- * arrive. If no batch arrives during a delay, for example because a single client is waiting for all its requests, the
- * delay is suspended for some frames. Only the writer thread uses this class.
+ * Decides how long the log's writer thread waits for more batches before it writes a frame (the batches of one group
+ * commit), so that one sync covers more batches. Like PostgreSQL's {@code commit_delay}, the delay applies only under
+ * load, when more batches are likely to arrive. A delay is useless if no batch arrives during it, for example because
+ * the only client is waiting for its responses. The next few frames are then written without a delay. Only the writer
+ * thread uses this class.
  */
 final class CommitDelay {
 
-    /** The number of records in a frame from which the log is considered to be under load. */
+    /** The log is considered to be under load if its previous write contained at least this number of records. */
     private static final long MIN_RECORDS = 8;
 
     /** The maximum delay. If a sync takes longer than this, enough batches accumulate during the sync itself. */
@@ -23,7 +24,8 @@ final class CommitDelay {
     private static final int MAX_SKIPPED = 64;
 
     /**
-     * The number of frames to write without a delay after a useless delay. The number doubles with each useless delay.
+     * The number of group commits that skip the delay after a delay during which no batch arrived. The number doubles
+     * each time that this happens.
      */
     private int skipped;
 

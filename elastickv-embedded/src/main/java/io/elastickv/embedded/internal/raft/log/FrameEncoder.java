@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes batches as a frame and writes the frame through a single buffer, so that a large payload is never held in
- * memory twice. This class is not thread-safe.
+ * Encodes the batches of one group commit as a frame, which consists of a header and the batches' records. The frame is
+ * written through a single buffer, so that a large payload is never held in memory twice. This class is not
+ * thread-safe.
  */
 final class FrameEncoder {
 

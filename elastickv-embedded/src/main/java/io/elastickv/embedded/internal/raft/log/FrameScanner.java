@@ -17,7 +17,7 @@ final class FrameScanner {
     private SegmentHeader segment = new SegmentHeader(0, 0, 0, 0, 0, false);
     private long size;
 
-    // The results of the last call to check.
+    // This field and the following fields hold the results of the last call to the check method.
     private String problem = "";
     private long problemOffset;
     private long frameEnd;

@@ -9,10 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A group commit, which makes several batches durable together. The batches are written as one frame, synced once,
- * published to their groups' logs, and completed in order. If the heap is full, {@link #run} throws an
- * {@link OutOfMemoryError}, and the next call resumes at the same step. Only the thread that holds the
- * {@link WriterRole} may use this class, unless a method states otherwise.
+ * A group commit, which makes several batches durable together. The batches are written as one unit, called a frame,
+ * and are synced once. Their records are then made visible in their groups' logs, and their completion callbacks are
+ * called in order. If the heap is full, {@link #run} throws an {@link OutOfMemoryError}, and the next call resumes at
+ * the same step. Only the thread that holds the {@link WriterRole} may use this class, unless a method states
+ * otherwise.
  */
 final class GroupCommit {
 
@@ -21,8 +22,9 @@ final class GroupCommit {
     private static final long UNWRITTEN = -1;
 
     /**
-     * The frame size from which the write time is dominated by disk bandwidth. A disk that continuously syncs smaller
-     * frames is not saturated, because more load would only make the frames larger.
+     * The size from which the duration of a write is dominated by disk bandwidth. Only writes of at least this size
+     * count as time during which the disk is saturated. A disk that is continuously busy syncing smaller writes still
+     * has spare capacity, because more load would only put more batches into each write.
      */
     private static final long BULK_BYTES = 256 << 10;
 
@@ -110,8 +112,9 @@ final class GroupCommit {
     }
 
     /**
-     * Returns whether this frame is likely to become durable quickly. The disk must have been fast recently, and no
-     * segment may need to be prepared before the write or freed after it.
+     * Returns whether the added batches are likely to become durable quickly. That requires a disk that has been fast
+     * recently. In addition, the write must not involve slow work on segment files, such as creating, preallocating or
+     * freeing a segment.
      */
     boolean isQuick(boolean starved) {
         return !mayFree
@@ -160,7 +163,10 @@ final class GroupCommit {
         completed = 0;
     }
 
-    /** Writes and publishes the frame. Returns null on success, or the failure that has poisoned the log. */
+    /**
+     * Writes the batches and makes their records visible in their groups. Returns null on success, or otherwise the
+     * failure, after which the log rejects all further writes.
+     */
     private @Nullable Throwable write() {
         try {
             if (position == UNWRITTEN) {
@@ -228,7 +234,8 @@ final class GroupCommit {
         try {
             LOG.error("the completion callback of a log batch threw an exception", thrown);
         } catch (OutOfMemoryError e) {
-            // The completion has run. Propagating this error would cause a second call.
+            // The batch's callback has already run. If this error propagated, the caller would retry and call the
+            // callback a second time.
         }
     }
 }

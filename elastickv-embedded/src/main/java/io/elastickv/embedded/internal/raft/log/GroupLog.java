@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One Raft group's part of the node's log. The accessors reflect only durable records. The records of a batch become
- * visible just before the batch's completion is called. The <em>base</em> is the index up to which the group's entries
- * have been compacted. This class is thread-safe.
+ * visible just before the batch's completion callback is called. The <em>base</em> is the index up to which the group's
+ * entries have been compacted. This class is thread-safe.
  */
 public final class GroupLog {
 
@@ -45,7 +45,10 @@ public final class GroupLog {
         this.log = log;
     }
 
-    /** Returns whether the node's log is {@linkplain NodeLog#isStalled stalled}. */
+    /**
+     * Returns whether the node's log {@linkplain NodeLog#isStalled makes no progress} because the process has no free
+     * file descriptor.
+     */
     public boolean isStalled() {
         return log.isStalled();
     }
@@ -59,7 +62,10 @@ public final class GroupLog {
         return durable.hardState;
     }
 
-    /** Returns the first index that can be read, which is the index after the base, or 1 if there is no base. */
+    /**
+     * Returns the first index that can be read, which follows the last compacted entry. Returns 1 if the log has never
+     * been compacted.
+     */
     public synchronized long firstIndex() {
         return durable.firstIndex;
     }
@@ -107,8 +113,8 @@ public final class GroupLog {
     }
 
     /**
-     * Returns the terms of the entries and of the base, in ascending order of index. Each run ends where the next run
-     * begins, and the last run ends at {@link #lastIndex}.
+     * Returns the terms of the entries, including the last compacted entry, as runs of equal terms in ascending order
+     * of index. Each run ends where the next run begins, and the last run ends at {@link #lastIndex}.
      */
     public synchronized List<TermRun> termRuns() {
         return durable.terms.toList();
@@ -139,7 +145,7 @@ public final class GroupLog {
         return log.reader().readNow(this, fromIndex, toIndexInclusive, maxEntries, maxBytes);
     }
 
-    /** Returns the number of points in the in-memory index. */
+    /** Returns the number of entries whose file positions the in-memory {@link SparseIndex} holds. */
     synchronized int indexPoints() {
         return positions.size();
     }
@@ -168,7 +174,8 @@ public final class GroupLog {
         } else if (item == null) {
             long index = batch.commitIndex(i);
             if (index > pending.lastIndex) {
-                // Some of the committed entries have not been added yet, and they may replace existing entries.
+                // The commit index was added before some of the entries that it covers. Those entries may replace
+                // existing entries, so the index could mark the wrong entries as committed.
                 return "commit index " + index + " is beyond the last entry, " + pending.lastIndex;
             }
             pending.commit(index);
@@ -177,9 +184,10 @@ public final class GroupLog {
     }
 
     /**
-     * Makes the batch's durable records from {@link LogBatch#published} to {@code to - 1} visible. The first of these
-     * records is at {@link LogBatch#position}. Both fields advance with each record, so the call can be repeated after
-     * an {@link OutOfMemoryError}. The caller must hold the {@link WriterRole}.
+     * Makes the batch's durable records visible in this group, from the first record that is not visible yet
+     * ({@link LogBatch#published}) to record {@code to - 1}. The batch tracks the number and the log position
+     * ({@link LogBatch#position}) of the next record, so the call can be repeated after an {@link OutOfMemoryError}.
+     * The caller must hold the {@link WriterRole}.
      */
     synchronized void publish(LogBatch batch, int to) {
         while (batch.published < to) {
@@ -215,8 +223,8 @@ public final class GroupLog {
     }
 
     /**
-     * Applies a durable entry that is stored at {@code position}. Recovery also calls this method and the following
-     * ones.
+     * Applies a durable entry that is stored at {@code position}. This method and the methods for the other record
+     * kinds are called both after a write and during the replay at startup.
      *
      * @return null on success, or otherwise the reason why the entry is invalid
      */
@@ -255,7 +263,10 @@ public final class GroupLog {
         }
     }
 
-    /** Applies a durable base record. Returns null on success, or otherwise the reason why the base is invalid. */
+    /**
+     * Applies a durable record which states that the entries up to {@code index} have been compacted. Returns null on
+     * success, or otherwise the reason why the record is invalid.
+     */
     synchronized @Nullable String based(long index, long term, boolean replacesAll, long position) {
         String refusal = durable.base(index, term, replacesAll);
         if (refusal == null && index == durable.base) {
@@ -283,7 +294,7 @@ public final class GroupLog {
     }
 
     /**
-     * Applies a durable record that reports a log loss.
+     * Applies a durable record which states that the replica may have lost acknowledged entries.
      *
      * @param upToTerm the highest term whose entries may be missing. An earlier release wrote 0 here, in which case the
      *     group's current term is used.
@@ -293,7 +304,7 @@ public final class GroupLog {
         memorySegment = SparseIndex.sequence(position);
     }
 
-    /** Applies a durable record that reports the recovery from a log loss. */
+    /** Applies a durable record which states that the replica has recovered the entries that it may have lost. */
     synchronized void remembers(long position) {
         forgottenUpToTerm = 0;
         memorySegment = SparseIndex.sequence(position);
@@ -324,7 +335,8 @@ public final class GroupLog {
     }
 
     /**
-     * Adds a copy of each state record (everything except entries) that exists only in segments before {@code start} to
+     * Prepares for the freeing of the segments before {@code start}. If the group's newest record of its term and vote,
+     * its compacted index, its commit index or a loss of entries is in those segments, a copy of the record is added to
      * {@code batch}. No write may be in progress.
      */
     synchronized void carryOver(LogBatch batch, long start) {

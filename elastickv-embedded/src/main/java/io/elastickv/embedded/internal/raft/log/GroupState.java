@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>A base (the index up to which entries are compacted) never contradicts committed entries.
  * </ul>
  *
- * <p>If the oldest segments have been freed, the replay starts in the middle of the log. The group is then
- * <em>unanchored</em> until a base record establishes its position. The missing records were in the freed segments, so
- * they are at or below the group's final base. While the group is unanchored, its entries may start at any index. They
- * may even skip indexes, because the skipped entries and all earlier entries were freed. At the end of the replay,
- * {@link #settle} checks that no entry above the base is missing.
+ * <p>If the oldest segment files have been freed, the replay at startup begins in the middle of the log and does not
+ * yet know up to which index the group's entries were compacted. The group is called <em>unanchored</em> until the
+ * replay finds a record with that index. During this time, the group's entries may start at any index and may skip
+ * indexes. A gap means that the skipped entries were in freed segments, so they and all earlier entries must have been
+ * compacted. At the end of the replay, {@link #settle} checks that no entry after the compacted range is missing.
  *
  * <p>This class is not thread-safe.
  */
@@ -33,7 +33,11 @@ final class GroupState {
     /** The term of the entry at {@link #base}, or 0 if the base is 0. */
     long baseTerm;
 
-    /** The index of the first entry, which is {@code base + 1} unless the group is unanchored. */
+    /**
+     * The index of the first entry, which normally follows the last compacted entry ({@code base + 1}). The index can
+     * differ during a replay that starts in the middle of the log, until the replay finds the record that states how
+     * far the log was compacted.
+     */
     long firstIndex;
 
     /** The index of the last entry, or {@code firstIndex - 1} if there are no entries. */
@@ -42,8 +46,9 @@ final class GroupState {
     long commitIndex;
 
     /**
-     * Whether the last appended entry started a new sequence and discarded all earlier entries. The caller must then
-     * discard the positions and configurations of those entries too.
+     * Whether the last appended entry was not contiguous with the earlier entries, which were therefore discarded. This
+     * happens only during a replay that starts in the middle of the log. The caller must then discard the file
+     * positions and the configurations of the earlier entries too.
      */
     boolean restarted;
 
@@ -109,12 +114,19 @@ final class GroupState {
         return null;
     }
 
-    /** Returns whether a base with the given index and term discards all existing entries. */
+    /**
+     * Returns whether compacting the log up to an entry with the given index and term discards all existing entries.
+     * That is the case if the index is beyond the last entry, or if an uncompacted entry at that index has a different
+     * term.
+     */
     boolean baseReplacesAll(long index, long term) {
         return index > lastIndex || (index > base && terms.termAt(index) != term);
     }
 
-    /** Applies a base. Returns null on success, or otherwise the reason why the base is invalid. */
+    /**
+     * Records that the entries up to {@code index} have been compacted. Returns null on success, or otherwise the
+     * reason why the index or term is invalid.
+     */
     @Nullable
     String base(long index, long term, boolean replacesAll) {
         if (index < 0 || (index > 0 && term < 1)) {
@@ -133,7 +145,9 @@ final class GroupState {
             return "base " + index + " of term " + term + " fits none of the entries " + firstIndex + " to "
                     + lastIndex;
         } else if (hasEntries() && index < firstIndex - 1) {
-            setBase(index, term); // Still unanchored: a later base or an earlier entry must close the gap.
+            // The entries between this index and the first replayed entry are still missing. A later record in the log
+            // must either compact them or supply them.
+            setBase(index, term);
             return null;
         } else if (hasEntries()) {
             unanchored = false;
@@ -146,7 +160,11 @@ final class GroupState {
         return null;
     }
 
-    /** Returns whether a base that claims to match an existing entry or the current base does not match. */
+    /**
+     * Returns whether a compaction record with the given index and term conflicts with the known entries or with the
+     * previous compaction record. This check is for a record that keeps the later entries, so its index and term must
+     * match this log.
+     */
     private boolean contradicts(long index, long term) {
         if (index == base) {
             return term != baseTerm;
@@ -163,7 +181,10 @@ final class GroupState {
         commitIndex = Math.max(commitIndex, index);
     }
 
-    /** Finishes the replay and anchors the group. Returns null, or a description of the missing entries. */
+    /**
+     * Finishes the replay, and checks that the entries continue directly after the last compacted entry. Returns null
+     * if they do, or otherwise a description of the missing entries.
+     */
     @Nullable
     String settle() {
         if (base > 0 && firstIndex == base + 1) {

@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 public final class LogBatch {
 
     /**
-     * Receives the outcome of a batch. The completion is called on the thread that wrote the batch, which is either the
+     * Receives the outcome of a batch. This callback is called on the thread that wrote the batch, which is either the
      * log's writer thread or a caller of {@link NodeLog#commitHere}. An implementation must not block or throw.
      *
-     * <p>The completion is called exactly once, with one exception. If an implementation runs out of memory, it may
-     * throw an {@link OutOfMemoryError} without any other effect, and it is then called again.
+     * <p>The callback is normally called exactly once. If an implementation runs out of memory, it may throw an
+     * {@link OutOfMemoryError}, provided that it has had no other effect. The callback is then called again.
      */
     public interface Completion {
 
@@ -92,8 +92,8 @@ public final class LogBatch {
     /** Adds an entry of a group. The entry replaces any existing entries from its index onward. */
     public LogBatch add(int groupId, LogEntry entry) {
         append(groupId, entry, entry.payload().length);
-        // A member that lost a configuration change might consider itself the only voter again and become a second
-        // leader.
+        // A configuration entry is synced in every durability mode. A member that lost the entry in a crash might
+        // consider itself the only voter again and become a second leader.
         mustSync |= entry.kind() == EntryKind.CONFIGURATION;
         return this;
     }
@@ -112,10 +112,13 @@ public final class LogBatch {
     }
 
     /**
-     * Adds a base record, which discards the group's entries up to {@code index} because a durable checkpoint covers
-     * them. If the log contains the entry with the given index and term, the later entries are kept. Otherwise a
-     * snapshot was installed: all entries are discarded, and the log continues after {@code index}. The commit index is
-     * raised to at least {@code index}. The record has no effect if the base has already reached {@code index}.
+     * Adds a record that compacts the group's log up to {@code index}, because a durable checkpoint covers those
+     * entries. The last compacted index is called the base. The group's commit index is raised to at least
+     * {@code index}. The record has no effect if the log is already compacted up to {@code index}.
+     *
+     * <p>If the log contains the entry with the given index and term, the later entries are kept. Otherwise the
+     * checkpoint is a snapshot from another replica. All entries are then discarded, and the log continues after
+     * {@code index}.
      */
     public LogBatch addBase(int groupId, long index, long term) {
         append(groupId, new Base(index, term), 0);
@@ -175,8 +178,9 @@ public final class LogBatch {
     record MemoryLost(long upToTerm) {}
 
     /**
-     * A record that belongs to the node and not to a group. Its kind is {@link LogFormat#RECORD_START} or
-     * {@link LogFormat#RECORD_MARK}.
+     * A record that belongs to the node and not to a group. The record either names the oldest segment that is still
+     * needed ({@link LogFormat#RECORD_START}), or states that the log was opened, was closed or continues in another
+     * segment ({@link LogFormat#RECORD_MARK}).
      */
     record NodeRecord(byte kind, byte code, long index, String text) {}
 

@@ -18,8 +18,8 @@ final class LogFormat {
     static final long SEGMENT_MAGIC = 0x454b5657414c0d0aL;
 
     /**
-     * The size of the header's block, which is the largest sector size in common use. The block holds no other data, so
-     * appending frames never rewrites it.
+     * The number of bytes that are reserved for a segment's header, which is the largest disk sector size in common
+     * use. The header's sector therefore holds no other data, and appending to the segment never rewrites that sector.
      */
     static final int SEGMENT_HEADER_BYTES = 4096;
 
@@ -56,7 +56,8 @@ final class LogFormat {
     static final byte RECORD_MARK = 8;
 
     /**
-     * The codes of a base record, stored in place of the entry kind. They specify whether the later entries are kept.
+     * This code and the next one specify whether a compaction record keeps the entries after its index. The code is
+     * stored in the byte of the record header that holds the entry kind in an entry record.
      */
     static final byte BASE_KEEPS_SUFFIX = 0;
 
@@ -74,7 +75,10 @@ final class LogFormat {
      */
     static final int FRAME_BARRIER = 1 << 31;
 
-    /** The codes of a hard state record, stored in place of the entry kind. They specify whether a vote is present. */
+    /**
+     * This code and the next one specify whether a record of the term and vote contains a vote. The code is stored in
+     * the byte of the record header that holds the entry kind in an entry record.
+     */
     static final byte VOTE_NONE = 0;
 
     static final byte VOTE_PRESENT = 1;
@@ -95,7 +99,8 @@ final class LogFormat {
     private LogFormat() {}
 
     /**
-     * The header of a segment.
+     * The header of a segment. Each segment has a random number, called the salt, which distinguishes its data from
+     * stale data in a reused file.
      *
      * @param previousEnd the offset at which the previous segment's last frame ends, or 0 in the first segment
      * @param previousSalt the salt of the previous segment, or 0 in the first segment
@@ -203,8 +208,10 @@ final class LogFormat {
     }
 
     /**
-     * Returns the mask that is XORed into each record's checksum. In a reused file, a stale record may lie exactly
-     * where a record of a torn frame was expected. The mask ensures that the stale record fails the checksum.
+     * Returns the mask that is XORed into each record's checksum. The mask is derived from the segment's random salt,
+     * so it differs for each use of a file. If a crash interrupts a write to a reused file, an intact record from the
+     * file's earlier use may lie exactly where a new record was expected. The mask ensures that the old record fails
+     * the checksum.
      */
     static int recordMask(long salt) {
         return Long.hashCode(salt);

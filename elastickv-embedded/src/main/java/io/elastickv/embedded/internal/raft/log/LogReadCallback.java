@@ -4,11 +4,11 @@ import io.elastickv.embedded.internal.raft.core.LogEntry;
 import java.util.List;
 
 /**
- * Receives the result of {@link GroupLog#read}. The callback runs on the log's reader thread, or in
- * {@link NodeLog#step} in stepped mode, and must not block.
+ * Receives the result of {@link GroupLog#read}. The callback runs on the log's reader thread and must not block. In a
+ * simulation, where the log has no threads, the callback runs within {@link NodeLog#step}.
  *
- * <p>The callback is called exactly once, with one exception. If an implementation runs out of memory, it may throw an
- * {@link OutOfMemoryError} without any other effect, and it is then called again.
+ * <p>The callback is normally called exactly once. If an implementation runs out of memory, it may throw an
+ * {@link OutOfMemoryError}, provided that it has had no other effect. The callback is then called again.
  */
 public interface LogReadCallback {
 
@@ -21,7 +21,7 @@ public interface LogReadCallback {
     /**
      * Called if the entries cannot be read. An {@link EntriesGoneException} means that the entries were compacted,
      * which is not a fault. After an {@link OutOfMemoryError}, the read can be retried later. If the cause is a disk
-     * error or a corrupt file, the log has been poisoned.
+     * error or a corrupt file, the log has failed permanently and rejects all further requests.
      */
     void failed(Throwable cause);
 }

@@ -37,7 +37,10 @@ final class LogReader {
     private final NodeLogOptions options;
     private final NodeLog log;
 
-    /** Null in stepped mode, which queues the tasks in {@link #waiting} instead. */
+    /**
+     * Runs the reads on the reader thread. The field is null if the log runs without threads for a simulation, in which
+     * case the reads are queued in {@link #waiting}.
+     */
     private final @Nullable ExecutorService executor;
 
     private final Queue<Runnable> waiting = new ArrayDeque<>();
@@ -67,7 +70,10 @@ final class LogReader {
         });
     }
 
-    /** Executes the reads that were queued before this call, in stepped mode. Returns false if there were none. */
+    /**
+     * Executes the reads that were queued before this call, if the log runs without threads for a simulation. Returns
+     * false if no reads were queued.
+     */
     boolean step() {
         boolean any = false;
         for (int count = waiting.size(); count > 0; count--) {
@@ -81,7 +87,7 @@ final class LogReader {
         return any;
     }
 
-    /** Returns whether any reads are queued in stepped mode. */
+    /** Returns whether any reads are queued. Used only if the log runs without threads for a simulation. */
     boolean hasWork() {
         return !waiting.isEmpty();
     }
@@ -192,9 +198,10 @@ final class LogReader {
     }
 
     /**
-     * Throws an {@link EntriesGoneException} if the plan's first segment has been freed. A segment's file may be freed
-     * and reused during a read, which invalidates the bytes that were read. The log advances its start segment before
-     * it modifies the file, so this check must follow the read.
+     * Throws an {@link EntriesGoneException} if the first segment of a read has been freed. A segment's file may be
+     * freed and reused during a read, which invalidates the bytes that were read. This method must therefore be called
+     * after the read. The log records that a segment is freed before it modifies the file, so the check cannot miss a
+     * reuse.
      */
     private void requireNotFreed(GroupLog.@Nullable ReadPlan plan, GroupLog group, long from) {
         if (plan != null && plan.firstSegment() < log.startSegment()) {

@@ -13,23 +13,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays the log at startup, and distinguishes a write that a crash has torn from actual corruption.
+ * Replays the log at startup, and distinguishes a write that a crash has interrupted from actual corruption.
  *
- * <p>The log has a single writer, which starts a frame only after all earlier frames are durable. A valid frame header
- * therefore proves that all earlier data may have been acknowledged. This leads to three cases:
+ * <p>The log is written in frames, each of which holds the records of one group commit. A single writer starts a frame
+ * only after all earlier frames are durable. A valid frame header therefore proves that all earlier data was durable
+ * and may have been acknowledged. This leads to three cases:
  *
  * <ul>
- *   <li>Unreadable data that is followed by a frame is corrupt. The node must not start, because it would have lost
- *       entries or votes.
- *   <li>Unreadable data that is not followed by a frame is the last write of a crashed process. That write was never
- *       acknowledged and is discarded.
- *   <li>Stale data from an earlier use of the file has a different salt and is ignored.
+ *   <li>Unreadable data that is followed by a valid frame is corrupt. The node must not start, because it would have
+ *       lost entries or votes.
+ *   <li>Unreadable data that is not followed by a valid frame is the last write of a crashed process. That write was
+ *       never acknowledged and is discarded.
+ *   <li>Stale data from an earlier use of the file is ignored. Such data is recognized by its salt, which is a random
+ *       number that differs for each use of a file.
  * </ul>
  *
- * <p>With {@link Durability#MEMORY}, only the frames that are marked as barriers prove that the earlier data is
- * durable. A process crash preserves all writes in order, so the rules above still apply. An operating system crash
- * does not. In that case only barriers count as proof, all data after the first gap is discarded, and the groups are
- * marked as having a log loss.
+ * <p>With {@link Durability#MEMORY}, most frames are not synced. Only a frame that was written when all earlier frames
+ * were durable is marked as a <em>barrier</em>. After a process crash, the operating system still has all writes, so
+ * recovery works as with synced frames.
+ *
+ * <p>If the operating system crashed while the log used {@link Durability#MEMORY}, any unsynced frame may be missing.
+ * Unreadable data then counts as corrupt only if a later frame is marked as having been written after a sync. Otherwise
+ * the log is cut off at the unreadable data. In addition, all groups are marked as having possibly lost acknowledged
+ * entries.
  */
 final class LogRecovery {
 
@@ -64,8 +70,8 @@ final class LogRecovery {
     }
 
     /**
-     * Returns whether this recovery detected that unsynced writes may have been lost. A loss from an earlier restart is
-     * recorded in the affected groups instead.
+     * Returns whether this recovery detected that unsynced writes may have been lost. The result does not cover a loss
+     * that an earlier startup detected, because that loss is already recorded in the logs of the affected groups.
      */
     boolean isMemoryLost() {
         return memoryLost;
@@ -183,9 +189,10 @@ final class LogRecovery {
             memoryLost = replay.isMemoryLost(bootId);
             boolean tail = checkTail(segment, memoryLost);
             checkComplete(first, segment, replay);
-            // In a reused file, a torn write cannot be distinguished from stale data and cannot be erased. If the next
-            // frame at the same offset were torn too, the two writes' records could be confused. The writer therefore
-            // continues in a new segment with a new salt.
+            // A reused file contains stale data after its last frame, so an interrupted write cannot be located and
+            // erased. If a second write at the same offset were interrupted too, the records of the two writes could be
+            // confused. Unless the log was closed cleanly, the writer therefore leaves a reused file and continues in a
+            // new segment.
             boolean abandon = tail || (segment.header.recycled() && !replay.isClosed());
             if (!abandon && !segment.header.recycled()) {
                 cutOff(segment, file, at);
@@ -213,7 +220,9 @@ final class LogRecovery {
         }
     }
 
-    /** Checks that all needed segments exist and that each group has all entries after its base. */
+    /**
+     * Checks that all needed segments exist, and that each group has all of its entries that have not been compacted.
+     */
     private void checkComplete(Segment first, Segment last, Replay replay) {
         long needed = Math.max(last.header.start(), replay.start());
         if (replay.isContinued()) {

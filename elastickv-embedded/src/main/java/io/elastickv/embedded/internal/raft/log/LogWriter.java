@@ -12,10 +12,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Writes the submitted batches to the log. Only one thread writes at a time; see {@link WriterRole}.
  *
- * <p>Normally the writer thread takes all queued batches, writes them as one frame, and syncs once. New batches
- * accumulate during the sync, so the frames grow with the load. If the write is expected to be fast, the event loop
- * that submitted the batches writes them itself. This avoids the thread handoffs, which would dominate the latency of
- * an isolated write. No thread ever spins, because on a machine with few cores the awaited thread needs the core.
+ * <p>Normally the writer thread takes all queued batches, writes them together, and syncs once. New batches accumulate
+ * during the sync, so the writes grow with the load.
+ *
+ * <p>If a write is expected to be fast, the event loop that submitted the batches writes them itself. This avoids the
+ * handoffs to and from the writer thread, which would dominate the latency of an isolated write. No thread ever
+ * busy-waits for another, because on a machine with few cores the other thread needs that core to make progress.
  */
 final class LogWriter implements Runnable {
 
@@ -50,14 +52,15 @@ final class LogWriter implements Runnable {
     private final CommitDelay delay = new CommitDelay();
     private final boolean delaying;
 
-    /** The writer thread. This field and {@link #role} are null in stepped mode. */
+    /** The writer thread. This field and {@link #role} are null if the log runs without threads for a simulation. */
     private final @Nullable Thread thread;
 
     private final @Nullable WriterRole role;
     private final HeapShortage shortage;
 
     /**
-     * Whether a group commit is in progress in stepped mode. Completions may call back into the log during that time.
+     * Whether {@link #step} is writing batches, which happens only if the log runs without threads for a simulation.
+     * The flag detects a batch's completion callback that calls back into the log during the write.
      */
     private boolean passing;
 
@@ -88,8 +91,8 @@ final class LogWriter implements Runnable {
     }
 
     /**
-     * Writes the record that marks the log as opened and a log loss record for each group in {@code lost}, and then
-     * starts the writer thread.
+     * Writes the log's first records after startup, and then starts the writer thread. One record marks the log as
+     * opened. For each group in {@code lost}, another record states that the group may have lost acknowledged entries.
      *
      * @throws LogException if the write fails
      */
@@ -110,12 +113,15 @@ final class LogWriter implements Runnable {
         }
     }
 
-    /** Returns whether any batches are queued. Used in stepped mode. */
+    /** Returns whether any batches are queued. Used only if the log runs without threads for a simulation. */
     boolean hasWork() {
         return !queue.isEmpty();
     }
 
-    /** Performs one group commit of the queued batches in stepped mode. Returns false if nothing was written. */
+    /**
+     * Performs one group commit of the queued batches, if the log runs without threads for a simulation. Returns false
+     * if nothing was written.
+     */
     boolean step() {
         if (passing || terminated || queue.isEmpty()) {
             return false;
@@ -127,7 +133,7 @@ final class LogWriter implements Runnable {
             passing = false;
         }
         if (closing) {
-            run(); // A completion has closed the log.
+            run(); // A batch's completion callback has closed the log, so the shutdown is finished here.
         }
         return true;
     }
@@ -159,7 +165,7 @@ final class LogWriter implements Runnable {
     /** Implements {@link NodeLog#commitHere}. May be called from any thread. */
     boolean commitHere(boolean starved) {
         if (role == null || queue.isEmpty() || !role.borrow()) {
-            return false; // The holder of the role checks the queue when it releases the role.
+            return false; // If another thread is writing, that thread checks the queue when it has finished.
         }
         boolean done = false;
         try {
@@ -177,7 +183,8 @@ final class LogWriter implements Runnable {
     }
 
     private boolean commitIfQuick(boolean starved) {
-        // Writing on an interrupted thread would close the file channel and poison the log.
+        // Writing on an interrupted thread would close the file channel and make the log fail permanently, so the write
+        // is left to the writer thread.
         if (Thread.currentThread().isInterrupted()) {
             return false;
         }
@@ -189,7 +196,8 @@ final class LogWriter implements Runnable {
             commit.add(batch);
             queue.poll(); // Removed only after add has succeeded, so that the batch cannot be lost.
         }
-        if (commit.isEmpty() || !commit.isQuick(starved)) { // Empty if a batch is still being enqueued.
+        // The commit is empty if another thread is still in the middle of enqueuing its batch.
+        if (commit.isEmpty() || !commit.isQuick(starved)) {
             return false;
         }
         commit.run();
@@ -221,9 +229,11 @@ final class LogWriter implements Runnable {
             return;
         }
         role.wake();
-        LockSupport.unpark(thread); // The thread may be in a commit delay.
+        LockSupport.unpark(thread); // The thread may be parked while it waits for more batches before a write.
         if (role.isMine()) {
-            return; // A completion is closing the log. The writer thread stops after the completion returns.
+            // A batch's completion callback is closing the log, so this thread must not wait. The writer thread stops
+            // after the callback returns.
+            return;
         }
         boolean interrupted = false;
         long deadline = System.nanoTime() + CLOSE_MILLIS * 1_000_000L;
@@ -326,8 +336,9 @@ final class LogWriter implements Runnable {
     }
 
     /**
-     * Writes a final frame that marks the log as closed. The frame proves that all earlier frames were durable, so the
-     * next recovery can distinguish corruption from a torn write.
+     * Writes a final frame that marks the log as closed. This frame shows the next recovery that no write was in
+     * progress. Any unreadable data before the frame is then known to be corrupt, and is not mistaken for a write that
+     * a crash interrupted.
      */
     private void seal() {
         try {

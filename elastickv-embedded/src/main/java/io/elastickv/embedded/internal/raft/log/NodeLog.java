@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The write-ahead log of a node. All Raft groups of the node share one sequence of segment files. The log uses group
- * commit: batches that are queued at the same time, by any number of event loops, are written as one frame and made
- * durable by one fdatasync.
+ * commit: batches that are queued at the same time, by any number of event loops, are written as one unit, called a
+ * frame, and are made durable by one fdatasync.
  *
  * <p>A failed write or sync, or corruption found during a read, permanently <em>poisons</em> the log. All queued and
  * later batches then fail, because the content of the disk is unknown after a failed sync (Rebello et al., "Can
@@ -26,8 +26,9 @@ import org.slf4j.LoggerFactory;
  * failed write or sync, a restart recovers all acknowledged data.
  *
  * <p>Each group has a <em>base</em>, which is the index up to which its entries have been compacted (see
- * {@link LogBatch#addBase}). Once a segment contains no entry after any group's base, the writer frees the segment and
- * later reuses its file. The oldest needed entry therefore determines the size of the log; see {@link #groupsPinning}.
+ * {@link LogBatch#addBase}). Once all entries in the oldest segment have been compacted by their groups, the writer
+ * frees the segment and later reuses its file. The oldest entry that any group still needs therefore determines the
+ * size of the log; see {@link #groupsPinning}.
  *
  * <p>Terms, votes, configurations and group removals must never be lost, so they are synced even with
  * {@link Durability#MEMORY}. In that mode, other records may be lost if the operating system stops while the log is
@@ -101,7 +102,10 @@ public final class NodeLog implements AutoCloseable {
         return group != null ? group : groups.computeIfAbsent(groupId, id -> new GroupLog(id, this));
     }
 
-    /** Returns the IDs of the groups that have a term, a vote, a base or entries in this log. */
+    /**
+     * Returns the IDs of the groups that have a term, a vote or entries in this log, including groups whose entries
+     * have all been compacted.
+     */
     public Set<Integer> groups() {
         return groupsThat(GroupLog::isKnown);
     }
@@ -118,8 +122,8 @@ public final class NodeLog implements AutoCloseable {
 
     /**
      * Submits a batch for writing and returns immediately. The callers are responsible for limiting the amount of data
-     * in flight. The batches of one thread become durable in the order of their submission. If the log is poisoned or
-     * closed, the batch's completion receives the failure.
+     * in flight. The batches of one thread become durable in the order of their submission. If the log has failed or is
+     * closed, the batch's completion callback receives the failure.
      *
      * @throws IllegalArgumentException if an entry is larger than the options allow; the batch is then not submitted
      */
@@ -175,8 +179,8 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Sets the listener that is notified once when the log is poisoned, even if no batch is waiting. The listener runs
-     * on the thread that detects the failure, or immediately if the log is already poisoned. The listener must not
+     * Sets the listener that is notified once when the log fails permanently, even if no batch is waiting. The listener
+     * runs on the thread that detects the failure, or immediately if the log has already failed. The listener must not
      * block or throw.
      */
     public void onFailure(Consumer<Throwable> listener) {
@@ -192,16 +196,17 @@ public final class NodeLog implements AutoCloseable {
         }
     }
 
-    /** Returns the failure that poisoned the log, or null if the log is not poisoned. */
+    /** Returns the failure that has stopped the log permanently, or null if the log has not failed. */
     public @Nullable Throwable failure() {
         return failure.get();
     }
 
     /**
-     * Performs one step in stepped mode (see {@link NodeLogOptions#withStepping}). A step writes the queued batches in
-     * one group commit, calls their completions, and then executes the queued reads, all on the calling thread. Only
-     * one thread may use a log in this mode. If the log is not closed, its files are left as a killed process would
-     * leave them.
+     * Performs the pending work of a log that runs without threads for a simulation (see
+     * {@link NodeLogOptions#withStepping}). This method writes the queued batches in one group commit, calls their
+     * completion callbacks, and then executes the queued reads, all on the calling thread. Only one thread may use such
+     * a log. If the simulation abandons the log without closing it, the files are left as a killed process would leave
+     * them.
      *
      * @return false if no batches or reads were queued
      */
@@ -233,12 +238,12 @@ public final class NodeLog implements AutoCloseable {
         return reader.step();
     }
 
-    /** Returns whether any batches are queued. Used in stepped mode. */
+    /** Returns whether any batches are queued. Used by simulations that drive the log through {@link #step}. */
     public boolean hasWrites() {
         return writer.hasWork();
     }
 
-    /** Returns whether any reads are queued. Used in stepped mode. */
+    /** Returns whether any reads are queued. Used by simulations that drive the log through {@link #step}. */
     public boolean hasReads() {
         return reader.hasWork();
     }
@@ -263,8 +268,8 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Returns the groups that have entries after their base in the oldest segment. That segment cannot be freed until
-     * these groups advance their bases.
+     * Returns the groups that have uncompacted entries in the oldest segment. That segment cannot be freed until these
+     * groups have compacted those entries.
      */
     public Set<Integer> groupsPinning() {
         long start = files.start();
@@ -300,8 +305,9 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Adds copies of the state records that exist only in segments before {@code start} to {@code batch}. Only the
-     * writer thread may call this method.
+     * Prepares for the freeing of the segments before {@code start}. Copies of the records that are still needed from
+     * those segments, such as the groups' terms and votes, are added to {@code batch}. Only the writer thread may call
+     * this method.
      */
     void carryOver(LogBatch batch, long start) {
         groups.values().forEach(group -> group.carryOver(batch, start));
@@ -312,7 +318,10 @@ public final class NodeLog implements AutoCloseable {
         return files.start();
     }
 
-    /** Returns the salt of a segment, or 0 if the segment has been freed. */
+    /**
+     * Returns a segment's salt, which is the random number that distinguishes its data from stale data in a reused
+     * file. Returns 0 if the segment has been freed.
+     */
     long salt(long sequence) {
         return files.salt(sequence);
     }

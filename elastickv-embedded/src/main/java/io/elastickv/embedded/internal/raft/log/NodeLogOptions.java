@@ -58,7 +58,8 @@ public record NodeLogOptions(
     public static final int DEFAULT_MAX_RECORD_BYTES = 64 << 20;
 
     /**
-     * The default number of spare files. Two files hold the data that a node writes while old segments are being freed.
+     * The default number of freed segment files that are kept for reuse. Two files are enough for the data that a node
+     * writes while further old segments are being freed.
      */
     public static final int DEFAULT_MAX_SPARE_SEGMENTS = 2;
 
@@ -166,7 +167,10 @@ public record NodeLogOptions(
         return (int) Math.max(16 << 10, Math.min(256 << 10, segmentBytes));
     }
 
-    /** Returns a copy of these options with stepped mode enabled; see {@link NodeLog#step}. */
+    /**
+     * Returns a copy of these options for a log that has no threads and works only when a simulation calls
+     * {@link NodeLog#step}.
+     */
     public NodeLogOptions withStepping() {
         Draft draft = new Draft(this);
         draft.stepping = true;

@@ -22,7 +22,7 @@ final class Replay {
     private final Map<Integer, GroupLog> groups = new HashMap<>();
     private @Nullable GroupLog lastGroup;
 
-    // The state that results from the node records.
+    // These fields result from the records that belong to the node and not to a group.
     private long start = LogFormat.FIRST_SEGMENT;
     private byte mark = LogFormat.MARK_CLOSED;
     private String bootId = "";
@@ -43,12 +43,17 @@ final class Replay {
         return start;
     }
 
-    /** Returns whether the last mark records a clean close, in which case no write was in progress. */
+    /**
+     * Returns whether the replayed records show that the log was closed cleanly, in which case no write was in
+     * progress.
+     */
     boolean isClosed() {
         return mark == LogFormat.MARK_CLOSED;
     }
 
-    /** Returns whether the last mark records that the log continues in another segment. */
+    /**
+     * Returns whether the replayed records end with a record which states that the log continues in another segment.
+     */
     boolean isContinued() {
         return mark == LogFormat.MARK_CONTINUED;
     }

@@ -20,13 +20,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the files of a log. A file receives a segment's name only after its header is durable, and it is renamed
- * before its content is overwritten. A file with a segment's name therefore always contains that whole segment. The
- * file of a freed segment is kept as a <em>spare</em> for reuse. A spare's blocks are already allocated, so syncing new
- * data in the file needs no metadata update.
+ * Manages the segment files of a log. A new file receives a segment's name only after its header is durable. The file
+ * of a freed segment loses that name before its content is overwritten. A file with a segment's name therefore always
+ * contains that whole segment.
  *
- * <p>Recovery uses this class first, and afterwards the holder of the {@link WriterRole} uses it. Any thread may read
- * the volatile fields and the salts.
+ * <p>The file of a freed segment is kept for reuse, and is then called a <em>spare</em>. A spare's disk blocks are
+ * already allocated, so syncing new data in the file needs no metadata update.
+ *
+ * <p>At startup, only the recovery uses this class. Afterwards, only the thread that holds the {@link WriterRole} uses
+ * it. As an exception, any thread may read the volatile fields and call {@link #salt}.
  */
 final class SegmentFiles {
 
@@ -43,7 +45,10 @@ final class SegmentFiles {
     /** The file size of each segment, including the segment that is being written. */
     private final NavigableMap<Long, Long> sizes = new TreeMap<>();
 
-    /** The salt of each segment that is still needed. */
+    /**
+     * The salt of each segment that is still needed. A salt is the random number that distinguishes a segment's data
+     * from stale data in a reused file.
+     */
     private final ConcurrentMap<Long, Long> salts = new ConcurrentHashMap<>();
 
     private long fsyncs;
@@ -80,7 +85,7 @@ final class SegmentFiles {
         return salts.getOrDefault(sequence, 0L);
     }
 
-    /** Registers a segment whose header recovery has read. */
+    /** Registers an existing segment after its header has been read at startup. */
     void found(SegmentHeader header) {
         salts.put(header.sequence(), header.salt());
     }
@@ -128,7 +133,10 @@ final class SegmentFiles {
         return new ArrayList<>(sizes.keySet());
     }
 
-    /** Returns whether the only spare is the temporary file from an unfinished creation of the first segment. */
+    /**
+     * Returns whether {@code found} consists only of the temporary file that a crash leaves behind while the log's
+     * first segment is being created.
+     */
     private boolean isFirst(Deque<Path> found) {
         return found.size() == 1 && found.getFirst().endsWith(LogFormat.spareName(LogFormat.FIRST_SEGMENT));
     }
@@ -193,7 +201,9 @@ final class SegmentFiles {
 
     /** Frees the segments before {@code newStart}. The log must already record durably that they are not needed. */
     void release(long newStart) {
-        start = newStart; // Must precede any change to the files; see LogReader.
+        // This field must be updated before the files change, so that LogReader can detect that a file was reused
+        // during a read.
+        start = newStart;
         Map<Long, Long> freed = sizes.headMap(newStart);
         if (freed.isEmpty()) {
             return;

@@ -4,9 +4,10 @@ import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
 import java.util.List;
 
 /**
- * Frees the oldest segments once no group needs their entries. Any other records that exist only in those segments are
- * first copied to a new frame, together with the number of the new first segment. Freeing is slow, so only the writer
- * thread does it. Any holder of the {@link WriterRole} may call {@link #written}.
+ * Frees the oldest segments once no group needs their entries. Those segments may hold other records that are still
+ * needed, such as a group's term and vote. These records are first copied to the end of the log, together with a record
+ * that names the oldest remaining segment. Freeing is slow, so only the writer thread does it. Any thread that holds
+ * the {@link WriterRole} may call {@link #written}.
  */
 final class SegmentRelease {
 
@@ -48,13 +49,14 @@ final class SegmentRelease {
             mayFree |= frame.get(i).mayFree();
         }
         if (openedSegment < start) {
-            openedSegment = lastSegment; // This frame contained the record.
+            openedSegment = lastSegment; // The frame that was just written contains the newest "opened" record.
         }
     }
 
     /**
-     * Returns whether any segments can be freed. If so, adds the records to {@code frame} that must be durable before
-     * {@link #finish} is called.
+     * Prepares to free the segments that are no longer needed, and returns whether there are any. If so, this method
+     * adds copies of the records that must outlive those segments to {@code frame}. The caller must make the frame
+     * durable and then call {@link #finish}.
      */
     boolean begin(GroupCommit frame) {
         if (!mayFree) {

@@ -8,10 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends frames to the last segment and starts new segments. Recovery relies on the following order of writes. With
- * {@link Durability#FSYNC}, each frame is synced before the next frame is written. With {@link Durability#MEMORY}, only
- * some frames are synced, but each frame records whether all earlier frames were durable. In both modes, a segment is
- * synced before the next segment is started.
+ * Appends frames to the last segment and starts new segments. A frame holds the records of one group commit. Recovery
+ * relies on the following order of writes. With {@link Durability#FSYNC}, each frame is synced before the next frame is
+ * written. With {@link Durability#MEMORY}, only some frames are synced, but each frame records whether all earlier
+ * frames were durable. In both modes, a segment is synced before the next segment is started.
  *
  * <p>This class is not thread-safe. An instance must not be used after it has thrown an exception, unless
  * {@link #canRepeat} allows a retry.
@@ -107,7 +107,9 @@ final class SegmentWriter {
             roll(true);
         }
         if (sync && unsynced) {
-            force(); // Makes this frame a barrier, which proves that all earlier frames are durable.
+            // Syncing the earlier frames first allows this frame to be marked as a barrier, which proves to recovery
+            // that they were durable.
+            force();
         }
         long start = position;
         try {
@@ -183,8 +185,9 @@ final class SegmentWriter {
         boolean left = false;
         try {
             if (mark) {
-                // This mark lets recovery detect a missing next segment. The mark lies after the end offset that the
-                // next segment's header records for this segment.
+                // This record states that another segment follows, so that recovery can detect a missing next segment.
+                // If the next segment exists, recovery does not read this record, because the next segment's header
+                // states that this segment ends just before the record.
                 LogBatch continued = new LogBatch(LogBatch.UNAWAITED)
                         .add(new LogBatch.NodeRecord(LogFormat.RECORD_MARK, LogFormat.MARK_CONTINUED, 0, ""));
                 write(List.of(continued), 1, continued.recordsLength());

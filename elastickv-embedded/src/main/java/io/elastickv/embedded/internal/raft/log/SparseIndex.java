@@ -4,10 +4,12 @@ import java.util.Arrays;
 
 /**
  * Maps some of a group's entries to their positions in the log. Each indexed entry is called a <em>point</em> and takes
- * 16 bytes. A point is added after 64 entries, after 64 KiB of the group's own records, or after 4 MiB of log,
- * whichever comes first. The group's first entry in a segment, and any entry that replaces another entry, is always a
- * point. The group's entries between two points are therefore consecutive, current, and in the same segment. This class
- * is not thread-safe.
+ * 16 bytes. A reader finds any other entry by scanning forward from the preceding point. This class is not thread-safe.
+ *
+ * <p>An entry is added to the index after 64 entries, after 64 KiB of the group's own records, or after 4 MiB of log,
+ * whichever comes first. The group's first entry in a segment, and any entry that replaces another entry, is always
+ * indexed. The group's entries between two indexed entries are therefore consecutive, have not been replaced, and are
+ * in the same segment.
  */
 final class SparseIndex {
 
@@ -70,8 +72,8 @@ final class SparseIndex {
     }
 
     /**
-     * Removes the points that are not needed to find the entries from {@code index} onward. The group must have an
-     * entry at {@code index}.
+     * Removes the indexed positions that are not needed to find the entries from {@code index} onward. The group must
+     * have an entry at {@code index}.
      */
     void dropBefore(long index) {
         int drop = floor(index);
@@ -95,14 +97,14 @@ final class SparseIndex {
         return sequence(positions[floor(index)]);
     }
 
-    /** Returns the number of points. */
+    /** Returns the number of indexed entries. */
     int size() {
         return size;
     }
 
     /**
-     * Returns the points that are needed to find the entries {@code from} to {@code to}. The group must have an entry
-     * at {@code from}.
+     * Returns the indexed positions that are needed to find the entries {@code from} to {@code to}. The group must have
+     * an entry at {@code from}.
      */
     Points points(long from, long to) {
         int first = floor(from);

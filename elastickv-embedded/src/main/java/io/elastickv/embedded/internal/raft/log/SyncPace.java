@@ -3,33 +3,42 @@ package io.elastickv.embedded.internal.raft.log;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks recent sync latency, to decide whether an event loop may sync the log itself. The writer thread's syncs are
- * measured too, so a slow disk's recovery is detected without blocking an event loop. Only the thread that holds the
- * {@link WriterRole} may use this class.
+ * Tracks recent sync latency, to decide whether an event loop may sync the log itself. While the disk is slow, only the
+ * writer thread syncs. Its syncs are measured too, so this class detects that the disk has become fast again without
+ * blocking an event loop. Only the thread that holds the {@link WriterRole} may use this class.
  */
 final class SyncPace {
 
-    /** The average latency that an event loop may accept, which is no more than the network latency of most clients. */
+    /**
+     * An event loop may sync the log itself only while the average latency of a write and sync is below this value. The
+     * value is no more than the network latency of most clients.
+     */
     private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /**
-     * The latency from which a frame counts as slow, which is a quarter of an event loop's tick interval. Each sample
-     * is capped at this value before it enters the average.
+     * A write and sync that takes at least this long counts as slow. The value is a quarter of an event loop's tick
+     * interval. Each latency sample is capped at this value before it enters the average.
      */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /**
-     * The latency that a CPU-starved event loop may accept. The value is the usual period of a CPU quota. A starved
-     * event loop waits that long for a CPU anyway, and the throttling also inflates the measured latency.
+     * An event loop that is starved of CPU time may sync the log itself as long as the last write and sync took less
+     * than this value. The value is the usual period of a CPU quota. A starved event loop waits that long for a CPU
+     * anyway, and the throttling also inflates the measured latency.
      */
     private static final long TOLERABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Slow frames may take up to {@code 1 / PARTS} of the elapsed time, regardless of which thread writes them. */
+    /**
+     * Slow writes have a time budget, which grows by {@code 1 / PARTS} of the elapsed time. Each slow write is charged
+     * to the budget, regardless of which thread performs it. While the budget is exhausted, the disk does not count as
+     * fast.
+     */
     private static final int PARTS = 10;
 
     /**
-     * The maximum budget for slow frames that can accumulate. A disk that several nodes share stalls for tens of
-     * milliseconds a few times per second. Such a stall should not send all following frames to the writer thread.
+     * The maximum time budget for slow writes that can accumulate. The budget allows event loops to keep syncing the
+     * log themselves despite an occasional slow write. A disk that several nodes share stalls for tens of milliseconds
+     * a few times per second, and such a stall should not move all following writes to the writer thread.
      */
     private static final long MAX_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 

@@ -8,13 +8,14 @@ import org.jspecify.annotations.Nullable;
  * The exclusive right to write to the log. The role normally belongs to the writer thread. Another thread may borrow
  * the role while the writer thread is parked.
  *
- * <p>State that only the holder accesses needs neither locks nor volatile fields. The previous holder writes the atomic
- * reference when it releases the role, and the next holder reads the reference, which establishes a happens-before
- * relationship.
+ * <p>State that only the role's holder accesses needs neither locks nor volatile fields. The previous holder writes an
+ * atomic reference when it releases the role, and the next holder reads that reference, which establishes a
+ * happens-before relationship.
  *
- * <p>A thread that queues work calls {@link #wake} afterwards, and a thread that calls {@link #release} checks the
- * queue afterwards. Each side performs a volatile write before a volatile read of the other side's variable. At least
- * one side therefore sees the other side's write, and no wake-up is lost.
+ * <p>Queued work is never overlooked when the role is released at the same time. A thread that queues work calls
+ * {@link #wake} afterwards, and a thread that calls {@link #release} checks the queue afterwards. Each of the two
+ * threads performs its volatile write before its volatile read. Either the first thread sees that the role is free and
+ * wakes the writer thread, or the second thread sees the queued work.
  */
 final class WriterRole {
 
