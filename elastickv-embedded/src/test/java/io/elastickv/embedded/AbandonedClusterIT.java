@@ -100,7 +100,7 @@ final class AbandonedClusterIT {
 
     private void awaitStopped(String name) {
         await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(failures.get(name)).contains("was given up"));
+                .untilAsserted(() -> assertThat(failures.get(name)).contains("was abandoned"));
         assertThat(readiness(name).missing()).singleElement().asString().contains("has stopped serving");
     }
 

@@ -179,7 +179,7 @@ final class LifecycleIT {
         // joining.
         assertThatThrownBy(() -> first.join("127.0.0.1:" + ports.get(2)).start())
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("has the data of a cluster that this node is alone in");
+                .hasMessageContaining("has the data of a cluster whose only member is this node");
     }
 
     /** The first node has no seeds, so it can learn about the cluster only from the nodes that joined it. */

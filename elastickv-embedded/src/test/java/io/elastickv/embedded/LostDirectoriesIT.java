@@ -40,7 +40,7 @@ final class LostDirectoriesIT {
 
     private static final int ROUNDS = 8;
     private static final Duration PATIENCE = Duration.ofSeconds(40);
-    private static final String NO_MAJORITY = "no majority of its replicas remembers it";
+    private static final String NO_MAJORITY = "a majority of its replicas has lost its data";
 
     @TempDir
     private Path parent;

@@ -501,7 +501,7 @@ final class MembershipIT {
                                 .isInstanceOf(UnavailableException.class)
                                 .hasMessageContaining("no leader is known for shards [0, 1]")
                                 .hasMessageContaining(
-                                        "shard 0: no majority of its replicas remembers it: nodes [n1, n2] have"
+                                        "shard 0: a majority of its replicas has lost its data: nodes [n1, n2] have"
                                                 + " lost the data directories that held their replicas; 1 of 3"
                                                 + " replicas are left and 2 are needed."
                                                 + " Restore the cluster from a backup"));
@@ -509,7 +509,7 @@ final class MembershipIT {
             assertThatThrownBy(() ->
                             wiped.store().withTimeout(Duration.ofSeconds(1)).get(b("k")))
                     .isInstanceOf(UnavailableException.class)
-                    .hasMessageContaining("no majority of its replicas remembers it");
+                    .hasMessageContaining("a majority of its replicas has lost its data");
         }
     }
 

@@ -72,7 +72,7 @@ final class RollingUpgradeIT {
             cluster.start(0);
             assertThat(cluster.member(0).awaitExit()).isEqualTo(3);
             assertThat(cluster.member(0).output())
-                    .contains("has activated the next release", "start the node with the later one");
+                    .contains("has activated the next release", "start the node with the newer version of the library");
         }
     }
 

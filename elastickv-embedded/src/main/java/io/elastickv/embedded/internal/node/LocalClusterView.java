@@ -200,7 +200,8 @@ final class LocalClusterView implements ClusterView {
             return "node " + config.name() + " has stopped serving: " + reason;
         }
         return membership.isStranded()
-                ? "node " + config.name() + " reaches neither an initial member of its cluster nor the majority of any shard"
+                ? "node " + config.name()
+                        + " reaches neither an initial member of its cluster nor the majority of any shard"
                 : null;
     }
 

@@ -104,7 +104,7 @@ public record NodeDisk(
         if (wasAlone && !others.isEmpty()) {
             throw new IllegalStateException(
                     "dataDirectory = " + config.storage().dataDirectory()
-                            + ": the directory has the data of a cluster that this node is alone in,"
+                            + ": the directory has the data of a cluster whose only member is this node,"
                             + " but the node is configured to be in a cluster with "
                             + others
                             + ". To keep the data, start this node without seeds and"

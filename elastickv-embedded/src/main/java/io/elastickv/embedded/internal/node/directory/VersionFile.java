@@ -43,7 +43,8 @@ final class VersionFile {
         if (version > ClusterVersion.CURRENT) {
             throw new IllegalStateException("dataDirectory = " + directory + ": its cluster has activated "
                     + fields.group(2) + ", which cannot be undone, and this library is "
-                    + ClusterVersion.describe(ClusterVersion.CURRENT) + "; start the node with the later one");
+                    + ClusterVersion.describe(ClusterVersion.CURRENT)
+                    + "; start the node with the newer version of the library");
         }
         return version;
     }

@@ -110,7 +110,7 @@ public final class Abandonment {
             leave(
                     own,
                     "node " + notice.sender + " reports that this node's cluster " + own.clusterIdText()
-                            + " was given up, because it was founded by accident beside an existing cluster. Start this"
+                            + " was abandoned, because it was founded by accident beside an existing cluster. Start this"
                             + " node again, and it joins the existing cluster"
                             + (directory == null ? "" : ". Its present data is kept in " + directory.leftBehind(own)));
         }

@@ -104,7 +104,7 @@ final class Joining {
             case DONE -> {
                 ClusterLayout layout = ClusterLayout.ofText(answer.text());
                 if (left.test(layout)) {
-                    again(address + " belongs to the cluster " + layout.clusterIdText() + ", which was given up");
+                    again(address + " belongs to the cluster " + layout.clusterIdText() + ", which was abandoned");
                 } else if (finish()) {
                     joined.accept(layout);
                 }

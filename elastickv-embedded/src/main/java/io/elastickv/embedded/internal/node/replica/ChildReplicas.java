@@ -88,7 +88,7 @@ final class ChildReplicas {
     void afterLogSubmit(int parent, Runnable task) {
         ShardHost host = hosts.get(parent);
         if (host == null) {
-            throw new RejectedExecutionException("shard " + parent + " is not here any more");
+            throw new RejectedExecutionException("shard " + parent + " has no replica on this node");
         }
         host.loop().execute(() -> {
             try {

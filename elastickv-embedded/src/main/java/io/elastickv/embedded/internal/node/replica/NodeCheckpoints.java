@@ -151,7 +151,7 @@ public final class NodeCheckpoints {
                 .toList();
         if (!waiting.isEmpty()) {
             LOG.warn(
-                    "node {}: the machine lost its memory, so acknowledged writes may be lost"
+                    "node {}: the machine restarted before the log was synced, so acknowledged writes may be lost"
                             + " (Durability.MEMORY). {} {}",
                     config.name(),
                     waiting,

@@ -142,7 +142,7 @@ final class ReplicaRemoval {
                 }
             });
         } catch (RejectedExecutionException e) {
-            LOG.debug("the node is closing; the next start deletes what is left", e);
+            LOG.debug("the node is closing; the next start deletes the remaining files", e);
             close.run();
         }
     }
@@ -168,7 +168,7 @@ final class ReplicaRemoval {
             try {
                 freeing.execute(() -> deleteCheckpoints(shard));
             } catch (RejectedExecutionException e) {
-                LOG.debug("the node is closing; the next start deletes what is left", e);
+                LOG.debug("the node is closing; the next start deletes the remaining files", e);
             }
         }
     }

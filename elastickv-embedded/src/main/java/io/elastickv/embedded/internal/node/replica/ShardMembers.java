@@ -129,10 +129,10 @@ public final class ShardMembers {
         String loss = " have lost the data directories that held their replicas; " + remembering + " of "
                 + configuration.voters().size() + " replicas are left and " + quorum + " are needed. ";
         return unheard.isEmpty()
-                ? "no majority of its replicas remembers it: nodes " + lost + loss
+                ? "a majority of its replicas has lost its data: nodes " + lost + loss
                         + "Restore the cluster from a backup, or let it continue without the lost data"
                         + " (ClusterAdmin.goOnWithout)"
-                : "no majority of the replicas that this node knows of remembers it: nodes " + lost + loss
+                : "a majority of the replicas known to this node has lost its data: nodes " + lost + loss
                         + "There may be newer replicas on nodes " + unheard
                         + ", from which this node has not heard yet: start them, or make them reachable";
     }

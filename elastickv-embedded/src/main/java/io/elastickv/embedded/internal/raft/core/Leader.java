@@ -165,7 +165,7 @@ final class Leader {
             return new Proposal.Refused("the leader has not committed an entry of its term yet");
         }
         if (!s.rules.mayChange(s.configurations.latestIndex(), s.commitIndex)) {
-            return new Proposal.Refused("another change of the members is under way");
+            return new Proposal.Refused("another membership change is in progress");
         }
         Configuration now = s.configurations.latest();
         String refusal = refusal(change, now);
@@ -191,7 +191,7 @@ final class Leader {
         }
         if (change instanceof MemberChange.Promote) {
             if (!now.isLearner(member)) {
-                return member + " is no learner";
+                return member + " is not a learner";
             }
             int ordinal = s.members.ordinal(member);
             return ordinal >= 0 && s.replication.peer(ordinal).isCaughtUp(s.config.electionTimeoutNanos(), s.nowNanos)
@@ -202,7 +202,7 @@ final class Leader {
             return now.contains(member) ? member + " is a member" : null;
         }
         if (!now.contains(member)) {
-            return member + " is no member";
+            return member + " is not a member";
         }
         return now.isVoter(member) && now.voters().size() == 1 ? member + " is the last voter" : null;
     }

@@ -227,12 +227,11 @@ final class LogRecovery {
         long needed = Math.max(last.header.start(), replay.start());
         if (replay.isContinued()) {
             Path missing = files.path(last.header.sequence() + 1);
-            throw corrupt(
-                    missing, 0, "the segment is missing, although " + last.path.getFileName() + " says it is there");
+            throw corrupt(missing, 0, "the segment is missing, although " + last.path.getFileName() + " refers to it");
         }
         if (first.header.sequence() > needed) {
             Path missing = files.path(first.header.sequence() - 1);
-            throw corrupt(missing, 0, "the segment is missing, although " + first.path.getFileName() + " is there");
+            throw corrupt(missing, 0, "the segment is missing, although " + first.path.getFileName() + " exists");
         }
         files.needFrom(needed);
         for (GroupLog group : replay.groups()) {

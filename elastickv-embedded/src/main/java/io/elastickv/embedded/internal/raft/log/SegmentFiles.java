@@ -126,7 +126,7 @@ final class SegmentFiles {
             throw new LogCorruptException(
                     path(LogFormat.FIRST_SEGMENT),
                     0,
-                    "all segments are missing, although " + spares.getFirst().getFileName() + " is there",
+                    "all segments are missing, although " + spares.getFirst().getFileName() + " exists",
                     LogRecovery.REMEDY);
         }
         updateBytes();

@@ -126,7 +126,7 @@ class IdentitiesTest {
         assertThat(ShardMembers.trouble(formed, identities, Set.of())).isNull();
         identities.acceptReplacement(hello("n3", "eeeeeeee", 3, null), false);
         assertThat(ShardMembers.trouble(formed, identities, Set.of()))
-                .startsWith("no majority of its replicas remembers it: nodes [n2, n3]");
+                .startsWith("a majority of its replicas has lost its data: nodes [n2, n3]");
         assertThat(ShardMembers.trouble(
                         formed.without("n3@cccccccc").withLearner("n3@eeeeeeee.2"), identities, Set.of()))
                 .contains("1 of 2 replicas are left and 2 are needed", "Restore the cluster from a backup");

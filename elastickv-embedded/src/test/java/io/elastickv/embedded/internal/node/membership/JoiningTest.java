@@ -47,7 +47,7 @@ class JoiningTest {
         joining.poll();
         answer(State.DONE, LAYOUT.toText());
         assertThat(outcomes).isEmpty();
-        assertThat(joining.problem()).contains("was given up");
+        assertThat(joining.problem()).contains("was abandoned");
         assertThat(joining.poll()).isTrue();
     }
 

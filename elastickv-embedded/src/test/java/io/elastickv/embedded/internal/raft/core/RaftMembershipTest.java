@@ -141,8 +141,8 @@ class RaftMembershipTest {
         assertThat(c.change("n2", new Remove("n1"))).isEqualTo(new Proposal.NotLeader(null));
         c.elect("n1");
         assertThat(reason(c.change("n1", new AddLearner("n2")))).isEqualTo("n2 is a member already");
-        assertThat(reason(c.change("n1", new Promote("n2")))).isEqualTo("n2 is no learner");
-        assertThat(reason(c.change("n1", new Remove("n9")))).isEqualTo("n9 is no member");
+        assertThat(reason(c.change("n1", new Promote("n2")))).isEqualTo("n2 is not a learner");
+        assertThat(reason(c.change("n1", new Remove("n9")))).isEqualTo("n9 is not a member");
         c.core("n1").transferLeadership("n2");
         assertThat(c.change("n1", new Remove("n3"))).isEqualTo(new Proposal.TransferInProgress("n2"));
         ScriptedCluster one = new ScriptedCluster(1);

@@ -460,7 +460,7 @@ class RaftSafetyTest {
         three.isolate("n1");
         three.change("n1", new MemberChange.AddLearner("n4"));
         assertThat(three.change("n1", new MemberChange.Remove("n3")))
-                .isEqualTo(new Proposal.Refused("another change of the members is under way"));
+                .isEqualTo(new Proposal.Refused("another membership change is in progress"));
         assertThat(three.core("n1").lastIndex()).isEqualTo(2);
     }
 
