@@ -110,8 +110,8 @@ public final class Abandonment {
             leave(
                     own,
                     "node " + notice.sender + " reports that this node's cluster " + own.clusterIdText()
-                            + " was abandoned, because it was founded by accident beside an existing cluster. Start this"
-                            + " node again, and it joins the existing cluster"
+                            + " was abandoned, because it was founded by accident beside an existing cluster."
+                            + " Start this node again, and it joins the existing cluster"
                             + (directory == null ? "" : ". Its present data is kept in " + directory.leftBehind(own)));
         }
     }
