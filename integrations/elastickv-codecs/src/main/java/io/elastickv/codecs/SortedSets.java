@@ -121,8 +121,9 @@ final class SortedSets extends BeanSerializerModifier {
                 throws IOException {
             var text = new StringWriter();
             try (JsonGenerator alone = JSON.createGenerator(text).setCodec(out.getCodec())) {
-                // This text is used only for sorting, so write it with a separate provider. A provider remembers the
-                // objects with IDs that it has written, and would write only their IDs in the real output.
+                // This text is used only for sorting, so write it with a separate SerializerProvider. A provider writes
+                // an object that has a Jackson object ID in full only once, and afterwards writes only the ID. With a
+                // shared provider, the real output would contain only the ID.
                 var fresh = out.getCodec() instanceof ObjectMapper mapper
                         ? mapper.getSerializerProviderInstance()
                         : provider;
@@ -135,8 +136,8 @@ final class SortedSets extends BeanSerializerModifier {
         @Override
         public void serializeWithType(Set<?> set, JsonGenerator out, SerializerProvider provider, TypeSerializer types)
                 throws IOException {
-            // Write the set unsorted. The JSON includes the set's class name here, so a sorted list cannot be written
-            // in place of the set.
+            // Write the set unsorted. This method includes the collection's class name in the JSON, so passing a sorted
+            // list in place of the set would write the wrong class name.
             usual.serializeWithType(set, out, provider, types);
         }
     }

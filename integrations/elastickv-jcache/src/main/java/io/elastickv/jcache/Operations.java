@@ -115,7 +115,8 @@ final class Operations<K, V> {
 
     /**
      * Stores one of the values that the cache loader returned for a bulk load, unless the load of that key was
-     * cancelled. {@code load} is null if the loader returned a key that was not requested.
+     * cancelled. The parameter {@code load} tracks the load of this key, and is null if the loader returned a key that
+     * was not requested.
      */
     void storeLoaded(Bytes key, V value, boolean replace, @Nullable Load load) {
         long startNanos = System.nanoTime();
@@ -153,13 +154,15 @@ final class Operations<K, V> {
             load.checkRegistered();
         }
         if (mode == Mode.BULK || !writeThrough(draft)) {
-            // If the loaded value was not stored and the key is still absent, the load was cancelled. The operation
-            // then returns the value without caching it. A retry could be cancelled too, and so might never finish.
+            // If a loaded value was not stored and the key is still absent, the load was cancelled, for example by a
+            // removal of the key. The operation then returns the value without caching it. The operation does not load
+            // again, because every retry could be cancelled too.
             return commit(key, found, intent, value, load, startNanos)
                     || (intent == Intent.LOAD && !store.contains(draft.getKey()));
         }
-        // The cache writer has already stored the change, so retry until the cache has the change too. This thread
-        // holds the key's lock, so a conflict can only come from the entry expiring or the cache being cleared.
+        // The cache writer has already stored the change in the external system, so retry until the cache has the
+        // change too. This thread holds the key's lock, so an attempt can conflict only with the expiry of the entry or
+        // with a clearing of the cache.
         try {
             for (int attempt = 0;
                     !commit(key, attempt == 0 ? found : store.read(key), intent, value, null, startNanos);

@@ -158,9 +158,9 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /**
-     * Recovers the replicas of a directory that was already part of the cluster. The recovery runs on another thread
-     * while this thread runs {@code meanwhile}, which takes about as long. The returned replicas are not started yet.
-     * If {@code meanwhile} fails, the replicas are closed.
+     * Recovers the replicas from a data directory that this node has already used in the cluster. To save time, the
+     * recovery runs on another thread while this thread runs {@code meanwhile}, a task that takes about as long as the
+     * recovery. The returned replicas are not started yet. If {@code meanwhile} fails, the replicas are closed.
      *
      * @throws IllegalStateException if a replica cannot be recovered from the stored data
      */
@@ -171,8 +171,8 @@ public final class NodeStorage implements AutoCloseable {
         try {
             meanwhile.run();
         } catch (RuntimeException | Error e) {
-            // Wait for the recovery to stop reading the directory, because the next start attempt needs exclusive
-            // access.
+            // Wait until the recovery thread has stopped reading the data directory, because the next attempt to start
+            // the node needs exclusive access.
             recovering.exceptionally(failure -> List.of()).join().forEach(ShardHost::close);
             throw e;
         }

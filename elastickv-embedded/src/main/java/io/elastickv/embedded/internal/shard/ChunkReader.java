@@ -17,7 +17,10 @@ import java.util.function.Predicate;
  */
 final class ChunkReader {
 
-    /** The number of keys per scan page. Pages are large because each page scans the whole storage bucket again. */
+    /**
+     * The number of keys per scan page. Pages are large because, for each page, the store reads the whole bucket (the
+     * map that holds the page's keys) again.
+     */
     private static final int KEYS_PER_PAGE = 16_384;
 
     /**

@@ -31,9 +31,9 @@ public final class LoadMeter {
     private static final int TIMED_ONE_IN = 7;
     /**
      * The measured time of one command is capped at this value plus {@link #MAX_NANOS_PER_BYTE} for each byte of the
-     * command. The cap is several times the typical cost, so a longer measurement means that the thread was preempted.
-     * On a busy machine, preemption lasts for milliseconds, which would dwarf the real cost and cause shards to be
-     * moved needlessly.
+     * command. The cap is several times the typical time, so a longer measurement means that the thread was preempted.
+     * On a busy machine, a preemption lasts for milliseconds. Without the cap, a preemption would make the shard look
+     * much busier than it is, and the cluster would move the shard needlessly.
      */
     private static final long MAX_NANOS = 10_000;
 
@@ -43,7 +43,8 @@ public final class LoadMeter {
     private volatile SlotCounters counters;
     private volatile @Nullable HotSlots hot;
     /**
-     * Whether this replica is the leader. Followers apply the same writes, so only the leader counts the written keys.
+     * Whether this replica is the leader. Only the leader counts writes per key. Followers apply the same writes, so
+     * their counts would be duplicates.
      */
     private volatile boolean leading;
 
@@ -94,7 +95,7 @@ public final class LoadMeter {
         }
     }
 
-    /** Records a scan at {@code slot} as one read. May be called from any thread. */
+    /** Records one page of a scan as one read of {@code slot}, where the page starts. May be called from any thread. */
     void scanned(int slot, long bytes) {
         count(slot, 1, bytes);
     }
@@ -360,8 +361,9 @@ public final class LoadMeter {
     }
 
     /**
-     * Sets the averages that are not tracked per slot to the fraction {@code part} of the averages of {@code other}.
-     * The fraction is the share of the operations that went to this meter's slots.
+     * Sets this meter's shard-wide averages, such as the bytes per second, to those of {@code other} multiplied by
+     * {@code part}. {@code part} is the fraction of the operations measured by {@code other} that went to this meter's
+     * slots.
      */
     private synchronized void shareOf(LoadMeter other, double part) {
         steadyReads = other.steadyReads;
@@ -391,8 +393,8 @@ public final class LoadMeter {
     }
 
     /**
-     * Shifts the per-slot counts up by {@code by} positions into an array for {@code size} slots. The byte count stays
-     * in the last element.
+     * Copies {@code sums} into a new array for {@code size} slots, moving the count at index {@code i} to index
+     * {@code i + by}. In both arrays, an extra last element holds the byte count of all slots together.
      */
     private static long[] shifted(long[] sums, int by, int size) {
         long[] moved = new long[size + 1];

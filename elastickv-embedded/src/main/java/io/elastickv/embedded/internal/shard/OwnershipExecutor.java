@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the commands that split a shard, hand slots to another shard, or take over slots from another shard. Also
- * applies the commands that make the versions of later writes jump ahead. Each of these commands replaces the state
- * machine's {@link AppliedState}. Methods must be called on the apply thread unless stated otherwise.
+ * applies the commands that make the version numbers of later writes jump ahead, after a data loss or a restore from a
+ * backup. Each of these commands replaces the state machine's {@link AppliedState}. Methods must be called on the apply
+ * thread unless stated otherwise.
  */
 final class OwnershipExecutor {
 
@@ -216,8 +217,8 @@ final class OwnershipExecutor {
         MergeChunk piece = absorb.piece();
         ShardStore wider = present.store.widen(absorb.last());
         long offset = Math.max(present.versionOffset, piece.versionFloor() - index);
-        // Publish the widened store together with the old slot ownership, so that readers cannot access the new slots
-        // until all their entries are stored.
+        // Publish the store that has room for the incoming slots, but do not list those slots as owned yet. Readers
+        // must not access the incoming slots until all their entries are stored.
         machine.replaceState(new AppliedState(
                 present.epoch, owned, wider, present.sessions, meter, present.versionOffset, null, present.system));
         long time = Math.max(now, piece.logTimeMillis());
@@ -273,9 +274,10 @@ final class OwnershipExecutor {
     }
 
     /**
-     * Makes later versions at least as large as the time {@code millis}, expressed as microseconds since 1970. Versions
-     * grow by one per log entry, and no log appends one entry per microsecond. The new versions are therefore larger
-     * than every version that was assigned before that time.
+     * Makes the version numbers of later writes jump to at least the time {@code millis}, converted to microseconds
+     * since 1970. Version numbers grow by one per log entry, and a log grows by less than one entry per microsecond, so
+     * version numbers never overtake the clock. The new version numbers are therefore larger than all that were
+     * assigned before {@code millis}.
      */
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
         long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);

@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A flag (0 or 1) for whether a log entry has set the {@link SessionLimits}, followed by the limits if it has.
- *   <li>The parts received so far of an incomplete data transfer in a merge (see {@link ArrivingChunk}): the number of
- *       parts, followed by each part's length and bytes.
+ *   <li>The data that an unfinished shard merge has sent to this shard so far, in parts (see {@link ArrivingChunk}).
+ *       The number of parts comes first, followed by each part's length and bytes.
  * </ul>
  *
- * <p>The sessions follow, least recently used first. The ID 0 represents all closed sessions, and only its time of last
- * use is meaningful. Each session consists of:
+ * <p>The sessions follow, least recently used first. One special session with the ID 0 stands for all closed sessions,
+ * and only its time of last use is meaningful. Each session consists of:
  *
  * <ul>
  *   <li>the session's ID and its time of last use;
@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>the result's sequence number, relative to the session's lowest retained sequence number;
- *   <li>the result's position in log order among the results that contain stored values, or 0 if it contains none;
+ *   <li>0 if the result contains no values from the store; otherwise a positive number that sorts the results with such
+ *       values in log order;
  *   <li>the length of the result's {@link ResultCodec} encoding, followed by the encoding.
  * </ul>
  */
@@ -53,7 +54,10 @@ final class SessionsPart implements CheckpointSource.Part {
     /** The contents of a sessions file. */
     record Contents(SessionTable sessions, ArrivingChunk arriving) {}
 
-    /** The format version that has the limits and the merge chunk parts before the sessions. */
+    /**
+     * The newest format version. In this version, the file starts with the session limits and with the data received so
+     * far in an unfinished shard merge. The sessions follow.
+     */
     private static final int VERSION = 2;
 
     private static final int RESULTS_PER_STEP = 4096;
@@ -127,8 +131,8 @@ final class SessionsPart implements CheckpointSource.Part {
             results += 1 + write(all.get(next++), out);
         }
         boolean more = next < all.size();
-        // Closing the snapshot concurrently empties the session list, which would look like the end of the data. Fail
-        // in that case instead of writing an incomplete file.
+        // If another thread closes the snapshot, the session list becomes empty, which looks as if all sessions had
+        // been written. Fail in that case instead of writing an incomplete file.
         owner.checkAlive();
         if (!more) {
             release();

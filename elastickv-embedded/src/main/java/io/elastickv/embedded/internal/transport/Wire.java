@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The fast connection to a peer, which an event loop reads and writes directly. A frame therefore involves only the
- * thread that produces it and the thread that consumes it. The connection never blocks: frames that the peer cannot
- * receive yet stay in the outbox.
+ * The fast connection to a peer: a socket that an event loop reads and writes directly. No other thread relays a frame
+ * between the thread that produces it and the thread that consumes it. The connection never blocks: frames that the
+ * peer cannot receive yet stay in the peer's queue of outgoing frames.
  *
- * <p>Both directions carry a sequence of {@code length(4) frame}. Large items and JGroups' messages use the bulk
- * connection instead.
+ * <p>Both directions carry a sequence of frames, each preceded by its length in four bytes. Large messages and JGroups'
+ * own messages use a second connection to the peer instead, the bulk connection, which belongs to JGroups.
  *
  * <p>Unless stated otherwise, the methods must be called on the event loop's thread.
  */
@@ -90,7 +90,7 @@ final class Wire {
             try {
                 execute(askedFlush);
             } catch (Error e) {
-                flushAsked = false; // The task could not be allocated, so let the next caller request the flush again.
+                flushAsked = false; // Scheduling the flush ran out of memory, so let the next caller try again.
                 throw e;
             }
         }
@@ -137,7 +137,8 @@ final class Wire {
         }
         try {
             while (writeFrames()) {}
-            // Errors close the connection too, because half a frame may have been sent before an OutOfMemoryError.
+            // Close the connection after a java.lang.Error too, because half a frame may have been sent before an
+            // OutOfMemoryError.
         } catch (IOException | RuntimeException | Error e) {
             log.debug("{}: lost the connection to {}: {}", context.nodeName(), link, e.toString());
             // Close later, because closing invokes RPC callbacks and the caller may be in the middle of other work.
@@ -237,7 +238,7 @@ final class Wire {
         return true;
     }
 
-    /** Closes the connection. The link then sends its frames over the bulk connection. */
+    /** Closes this connection. Later frames for the peer travel over the JGroups connection (the bulk connection). */
     void close() {
         if (closed) {
             return;

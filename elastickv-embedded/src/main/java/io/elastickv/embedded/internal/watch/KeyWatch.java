@@ -138,10 +138,12 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     /**
      * Returns the cursor for a subscriber that wants all changes from the time of its subscription.
      *
-     * <p>If the cluster is unavailable, the watch cannot be registered yet and could miss writes. The subscriber must
-     * then start with a RESET event. To avoid that reset when the cluster is about to form, this method waits for up to
-     * one request timeout. Only the first subscriber of an outage waits, so that an application with many listeners is
-     * not delayed once for each listener.
+     * <p>While the cluster is unavailable, the watch cannot be registered and could miss writes. The subscriber must
+     * then start with a RESET event, followed by the current state. The cluster may be just about to form, so this
+     * method first waits for up to one request timeout.
+     *
+     * <p>Once a wait has timed out, later subscribers in the same outage do not wait. Otherwise an application with
+     * many listeners would be delayed once for each listener.
      */
     private Cursor initialCursor() {
         String reason = "the cluster is still unavailable";

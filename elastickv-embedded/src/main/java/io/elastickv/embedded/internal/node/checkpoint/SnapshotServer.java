@@ -210,7 +210,8 @@ public final class SnapshotServer {
         } else if (lease != null) {
             lease.hold.close();
             lease.checkpoints.readers().loads(lease.id);
-            // Retain the log while the reader loads the snapshot, because the reader needs the following entries next.
+            // Retain the log while the receiving node loads the snapshot, because that node then needs the log entries
+            // that follow the snapshot.
             lease.endNanos = nanos.getAsLong()
                     + StateReaders.allowanceNanos(lease.hold.manifest().totalBytes());
         }

@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * fence       shard i32 | expected epoch i64 | epoch i64
  * </pre>
  *
- * <p>Except for {@code ownership}, every response has the format of the response to a change in
- * {@link ReplicaProtocol}. The text of a successful response to {@code measure} is the last slot that fits.
+ * <p>Except for {@code ownership}, every response consists of a state byte and a text, like the response to
+ * {@code change} in {@link ReplicaProtocol}. The {@code measure} request asks how many slots a merge can move in one
+ * step. On success, the text of its response is the number of the last slot that can be included.
  */
 public final class OwnershipProtocol {
 

@@ -22,9 +22,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Searches for a cluster among the nodes that the discovery returns.
  *
- * <p>If none of those nodes is in a cluster, the designated founder founds a new cluster. The founder waits until every
- * node has responded, because a silent node may hold the data of a cluster that the founder has forgotten. Thread-safe.
- * The outcome is reported once.
+ * <p>If none of the discovered nodes is in a cluster, the node that is configured as the founder creates a new cluster.
+ * The founder first waits until every discovered node has responded. The reason is that the founder may have lost its
+ * data, while a silent node still holds the data of the existing cluster.
+ *
+ * <p>The result of the search is reported once. Thread-safe.
  */
 final class ClusterSearch {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
@@ -99,8 +101,8 @@ final class ClusterSearch {
                 ClusterLayout layout = hello.layout();
                 if (layout != null && !left.test(layout)) {
                     finish(layout);
-                    // An answer from another node with this node's name does not count. Otherwise both nodes could act
-                    // as the designated founder and create two clusters.
+                    // If another node has this node's name, ignore its answer that it is in no cluster. The founder of
+                    // a new cluster is configured by name, so both nodes could otherwise create a cluster.
                 } else if (!hello.name().equals(self.name())) {
                     inNoCluster.add(address);
                 }

@@ -119,8 +119,8 @@ final class Reports {
     }
 
     /**
-     * Discards the collected load reports. They are outdated because reports went to another node while that node led
-     * the catalog.
+     * Discards the collected load reports when this node gains or loses the leadership of the catalog. Only the
+     * catalog's leader receives reports, so those from an earlier leadership are outdated.
      */
     void forget() {
         loadTable.clear();
@@ -156,8 +156,9 @@ final class Reports {
     }
 
     /**
-     * Returns whether a replica lacks at most the newest entries. Without a report, a voter is assumed to have caught
-     * up, and a learner is not.
+     * Returns whether the replica of {@code shard} on {@code node} has reported that it has caught up with the log,
+     * except perhaps for the newest entries. Without a report, a voter is assumed to have caught up, and a learner is
+     * not.
      */
     boolean caughtUp(String node, int shard, boolean voter) {
         Boolean reported = loadTable.caughtUp(node, shard, wallMillis.getAsLong());

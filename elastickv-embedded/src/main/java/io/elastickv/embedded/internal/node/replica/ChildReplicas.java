@@ -79,11 +79,12 @@ final class ChildReplicas {
     }
 
     /**
-     * Schedules {@code task} to run after the parent's current entries have been submitted to the log. Must be called
-     * on the event loop of {@code parent}.
+     * Schedules {@code task} to run after the current entries of the shard {@code parent} have been submitted to the
+     * log. Must be called on the event loop of {@code parent}.
      *
-     * <p>The log must receive the parent's entries, including the split, before it receives the record that the split
-     * is committed. The event loop submits those entries only at the end of the iteration that applied them.
+     * <p>The order matters when a shard splits. The log must receive the parent's entries, including the entry with the
+     * split command, before the record that marks the split as committed. However, the event loop can apply an entry
+     * before submitting it to the log, because the loop submits entries only at the end of each iteration.
      */
     void afterLogSubmit(int parent, Runnable task) {
         ShardHost host = hosts.get(parent);
@@ -122,7 +123,8 @@ final class ChildReplicas {
                     again.accept(present, handed);
                     return;
                 }
-                handed.drop(); // The existing replica has its own state, or receives a snapshot from its leader.
+                // The existing replica does not need the parent's data. It has its own state, or gets a snapshot.
+                handed.drop();
                 return;
             }
             host = factory.create(register.request(shard, handed), Math.max(1, hosts.size()));
@@ -152,8 +154,9 @@ final class ChildReplicas {
             }
         });
         unsaved.add(handed);
-        // Save the replica list only after the start, because callers are waiting for the child's leader. If the node
-        // crashes before the list is saved, replaying the parent's log creates the child again.
+        // Start the child replica first and save the node's replica list afterwards, because callers are waiting for
+        // the child to get a leader. If the node crashes before the list is saved, replaying the parent's log creates
+        // the child again.
         saveChildren();
         checkChildren();
         LOG.info(
@@ -188,8 +191,9 @@ final class ChildReplicas {
     }
 
     /**
-     * Requests checkpoints of new child replicas, and notifies each parent once its child is durable. Must be called a
-     * few times a second.
+     * Requests a checkpoint of each replica that a split has just created. Once such a child replica has a durable
+     * checkpoint, tells the parent replica that the child no longer needs the parent's log. Must be called a few times
+     * a second.
      */
     void checkChildren() {
         if (!unsaved.isEmpty()) {
@@ -206,7 +210,10 @@ final class ChildReplicas {
         }
     }
 
-    /** Returns whether the local parent replica will still hand over the shard when it reaches the split in its log. */
+    /**
+     * Returns whether the child shard that {@code origin} describes is still going to get its initial state from the
+     * parent's replica on this node. The parent passes on that state when it applies the split in its log.
+     */
     boolean isYetToBeSplitOff(SplitOrigin origin) {
         ShardHost parent = origin.isSplitOff() ? hosts.get(origin.parent()) : null;
         if (parent == null || parent.group().status().failed()) {

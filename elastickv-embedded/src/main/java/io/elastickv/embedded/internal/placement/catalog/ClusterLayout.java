@@ -22,14 +22,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The <em>formation</em> consists of the initial members and the initial placement of the shards. The formation
  * depends only on the members' identities, the number of shards and the replication factor. The initial members
- * therefore need to agree only on these inputs. The cluster's identity is derived from the formation. Nodes may join
- * and leave later. The catalog decides those changes, and the {@link Roster} lists the members as of one catalog
- * revision.
+ * therefore need to agree only on these inputs. The cluster's identity is derived from the formation.
  *
- * <p>If a member loses its data directory and restarts with a new one, the layout keeps the original directory and adds
- * a {@link DirectoryReplacement}. Replacements are never removed, so two layouts of the same cluster can be merged by
- * taking the union of their replacements, without consensus. This is safe because a replacement grants no rights. Only
- * the configuration of a Raft group decides whether a replica in the new directory is a member of that group.
+ * <p>Nodes may join and leave later. The catalog, which is the Raft group for the cluster's metadata, decides those
+ * changes. A {@link Roster} lists the members as of one revision of that metadata.
+ *
+ * <p>If a member loses its data directory and restarts with a new one, the layout keeps the ID of the original
+ * directory and adds a {@link DirectoryReplacement} record. These records are never removed, so two layouts of the same
+ * cluster can be merged by taking the union of their records. Merging needs no consensus, because a record does not
+ * make the new directory a member of any Raft group. Only a group's own configuration decides which replicas are its
+ * members.
  *
  * <p>Files and messages contain the layout as text in one of three formats:
  *
@@ -122,8 +124,8 @@ public final class ClusterLayout {
     }
 
     /**
-     * Returns the nodes that store data, ordered by name. These are the members of the roster, or the initial members
-     * if there is no roster.
+     * Returns the nodes that store data, ordered by name. These are the initial members until a node joins or leaves
+     * the cluster, and the members in {@link #roster()} afterwards.
      */
     public List<Member> members() {
         return roster == null ? members : roster.members;
@@ -183,7 +185,8 @@ public final class ClusterLayout {
         Member member = member(node).orElse(null);
         String current = member == null ? null : member.nodeId();
         for (DirectoryReplacement replacement : replacements) {
-            // Replacements from before the member joined belong to a former member with the same name.
+            // Ignore a data directory replacement that was recorded before this member joined. That record belongs to a
+            // former member with the same name.
             if (member != null && replacement.node().equals(node) && replacement.since() > member.since()) {
                 current = replacement.nodeId();
             }
@@ -208,7 +211,8 @@ public final class ClusterLayout {
     }
 
     /**
-     * Returns a layout in which the directory {@code nodeId} replaces the current directory of {@code node}.
+     * Returns a layout in which the data directory with the identity {@code nodeId} replaces the current data directory
+     * of {@code node}.
      *
      * @param millis the current time, in milliseconds since 1970
      * @throws IllegalArgumentException if the node is not a member, or if the directory has the same {@link ReplicaKey}
@@ -289,8 +293,9 @@ public final class ClusterLayout {
     }
 
     /**
-     * Returns the initial placement of the shards. The shards own slot ranges of equal size. Each shard has its
-     * replicas on consecutive members, and the first member rotates so that the preferred leaders are spread evenly.
+     * Returns the initial placement of the shards. The shards own slot ranges of equal size. The replicas of shard
+     * {@code i} are on consecutive members of the sorted member list, starting at index {@code i} and wrapping around.
+     * A shard's first replica is its preferred leader, so the preferred leaders are spread evenly.
      */
     public List<ShardPlacement> placements() {
         int copies = Math.min(replicationFactor, members.size());

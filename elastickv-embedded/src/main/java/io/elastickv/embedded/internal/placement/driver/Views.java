@@ -17,8 +17,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the planner's input from the catalog and the observations. There is one view of the shards and one view of the
- * catalog's own group.
+ * Builds the planner's input from the metadata in the catalog and from the observed state of the nodes and replicas.
+ * The input consists of two {@link CatalogView}s: one for the shards, and one for the Raft group that stores the
+ * catalog.
  */
 final class Views {
 
@@ -59,7 +60,10 @@ final class Views {
         return new CatalogView(nodes, shards, running(false), settings());
     }
 
-    /** Returns the view of the catalog's own group. The view allows repairs but no balancing. */
+    /**
+     * Returns the planner's input for the Raft group that stores the catalog. The settings in this input let the
+     * planner repair the group, but not move it to balance load.
+     */
     CatalogView self() {
         long staying = nodes.stream()
                 .filter(node -> node.lifecycle() == NodeState.Lifecycle.ACTIVE && !isLost(node))
@@ -73,7 +77,7 @@ final class Views {
                         .with(settings.automation() == Automation.ALL ? Automation.REPAIRS : settings.automation()));
     }
 
-    /** Returns whether the node has been down for at least the grace period. */
+    /** Returns whether the node has been down long enough for its replicas to be replaced. */
     boolean isLost(NodeState node) {
         return node.liveness() == NodeState.Liveness.DOWN
                 && context.now() - node.livenessSinceMillis()

@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The load of a shard, combined from the reports of all its replicas.
  *
- * <p>The read rate is the sum of the replicas' read rates. All replicas apply the same writes, so the write rate is the
- * median of the replicas' write rates. The leader's rate alone would be unreliable. A replica that has just caught up
- * has applied minutes of writes in one second, and that replica may already be the leader.
+ * <p>The read rate is the sum of the replicas' read rates. Write rates are not added up, because all replicas apply the
+ * same writes. The shard's write rate is instead the median of the replicas' write rates. The median ignores the
+ * inflated rate of a replica that has just caught up by applying minutes of writes in one second. The leader's rate
+ * alone would be unreliable, because such a replica may already be the leader.
  *
  * @param shard the shard's id
  * @param leader the name of the leader's node, or null if no replica reports that it is the leader
@@ -100,8 +101,8 @@ public record ShardLoadStats(
     }
 
     /**
-     * Returns the reading with the median write rate, or the leader's reading if fewer than three replicas have
-     * reported.
+     * Returns the load measurements of the replica with the median write rate, or those of the leader if fewer than
+     * three replicas have reported.
      */
     private static MeterReading writes(List<ReplicaReport> reports, LoadReport.Replica leader) {
         if (reports.size() < 3) {

@@ -24,13 +24,13 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     private static final long MAX_SPARSE_BYTES = 3 << 20;
 
     // Receiving a replica temporarily needs extra memory for buffers and garbage, and the amount grows with the
-    // receiver's heap. The estimate is at most the memory limit divided by this number.
+    // receiver's heap. The estimate of this extra memory is at most the receiver's memory limit divided by this number.
     private static final long TRANSFER_DIVISOR = 32;
     private static final long MAX_TRANSFER_BYTES = 64 << 20;
 
     /**
-     * The share of a node's capacity for data that must stay free for new writes after an optional move of a replica,
-     * such as a move for balancing.
+     * The fraction of a node's data capacity that must stay free for new writes after the node receives a replica.
+     * Applies only to optional moves, such as a move that balances load.
      */
     private static final double SPARE_SHARE = 0.1;
 
@@ -39,9 +39,10 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
         /** The replica may fill the node up to its limit. Used for repairs and for moves that an operator requests. */
         NONE(0),
         /**
-         * The replica's estimated size may exceed the node's limit by 8 %. Used when a node that has lost its data
-         * receives a replica that it had before. The estimate is too high and includes the temporary memory of the
-         * transfer, so without this margin a node that was full could not get all its replicas back.
+         * The node's estimated memory use with the new replica may exceed the node's limit by 8 %. Used when a node
+         * that has lost its data receives a replica that it had before. The estimate is higher than the real use, and
+         * includes temporary memory for copying the replica. Without this margin, a node that was full before the loss
+         * could not get all its replicas back.
          */
         OVERDRAFT(-0.08);
 
@@ -86,9 +87,9 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     }
 
     /**
-     * Returns whether the node can receive a replica and still has room for new writes. The required room is a share of
-     * the node's capacity for data, which excludes the memory that the application itself uses. A node whose
-     * application uses most of the memory can therefore still receive small replicas.
+     * Returns whether the node can receive a replica and still has room for new writes. The required room is a fraction
+     * of the memory that is available for data, not of the total memory. If the application itself uses most of the
+     * memory, the required room is small, so the node can still receive small replicas.
      *
      * @param held the data of the replicas that the node already has
      */

@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
  * The immediate result of a proposal. Only {@link Accepted} means that entries were appended. Every other result
  * guarantees that the command will never be applied.
  *
- * <p>If the term ends before an accepted entry is committed, the outcome is unknown until the entry at that index is
- * applied. The proposal succeeded if the applied entry has the term of the {@code Accepted} result. Otherwise the
- * proposal is permanently lost.
+ * <p>An {@code Accepted} result gives the log index and the term of the proposed entry. If that term ends before the
+ * entry is committed, the outcome is unknown until some entry is applied at that index. If the applied entry has the
+ * same term, the proposal succeeded. Otherwise the proposal is permanently lost.
  */
 public sealed interface Proposal {
 
