@@ -106,8 +106,12 @@ public interface ClusterView {
 
     /**
      * Checks whether a node has caught up with its shards and whether the node can be stopped safely. This method
-     * queries the leaders of all shards, which rarely takes longer than one heartbeat interval. If the state of a shard
-     * cannot be determined within the timeout, both checks treat that shard as a reason for a negative result.
+     * queries the leaders of all shards, which rarely takes longer than one heartbeat interval.
+     *
+     * <p>If the state of a shard cannot be determined within the timeout, {@link Readiness#isReady} and
+     * {@link Readiness#mayStop} are both false. There is one exception: when a node checks itself, a shard whose leader
+     * does not respond does not make {@code isReady} false if the node had caught up with that shard in the previous
+     * check.
      *
      * <p>For a rolling restart, stop a node when {@link Readiness#mayStop} is true. Move on to the next node when the
      * restarted node's {@link Readiness#isReady} is true. This procedure loses no data, even if every node restarts

@@ -6,13 +6,17 @@ import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes and decodes an {@link Envelope}. The layout is: format version (1 byte), time (8 bytes), session ID, sequence
- * number, sequence number minus {@code ackedBelow} (three varints), command type (1 byte), and the command's fields.
+ * Encodes and decodes an {@link Envelope}, which is a command with its timestamp and session data. The fields are
+ * written in this order: the format version (1 byte), the timestamp (8 bytes), the session ID (varint), the sequence
+ * number (varint), the sequence number minus {@link Envelope#ackedBelow()} (varint), the command type (1 byte), and the
+ * command's fields.
  *
- * <p>Format version 2 is used only for the few commands whose session was opened by another shard. In version 2, the
- * session ID is followed by the time at which the session was opened (varint).
+ * <p>Format version 2 is used only for the few commands whose client session was opened by a shard other than the one
+ * that applies the command. In version 2, the session ID is followed by the time at which the session was opened
+ * (varint).
  *
- * <p>The time has a fixed offset because the leader stamps it into bytes that another node has encoded.
+ * <p>The timestamp is always at the same byte offset, so that the leader can write its own time into an envelope that
+ * another node has already encoded.
  */
 public final class CommandCodec {
 

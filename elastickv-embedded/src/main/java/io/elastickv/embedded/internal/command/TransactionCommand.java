@@ -9,8 +9,9 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     TransactionId id();
 
     /**
-     * Prepares one slot's part of a transaction. Checks the requirements of the batch, locks its keys, and stores its
-     * steps without applying them. The result is a {@link CommandResult.BatchDone} without step results.
+     * Prepares one slot's part of a transaction, which is given as a batch of conditions and steps. Checks the
+     * conditions, locks the batch's keys, and stores the steps without applying them. The result is a
+     * {@link CommandResult.BatchDone} that contains no results for the individual steps.
      */
     record Prepare(TransactionId id, int slot, Command.AtomicBatch batch) implements TransactionCommand {
 
@@ -30,9 +31,10 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     }
 
     /**
-     * Commits a transaction in its primary slot, which is the slot that records the decision. Runs that slot's batch,
-     * and records the commit if the batch is applied. The result is normally the batch's result. If the transaction has
-     * already been aborted or has passed its deadline, the result is {@link CommandResult.Decided}.
+     * Commits a transaction in its primary slot, which is the slot that records whether the transaction has committed
+     * or aborted. Runs {@code batch}, which is that slot's part of the transaction, and records the commit if the batch
+     * is applied. Returns the batch's result. However, if the transaction has already been aborted or has passed its
+     * deadline, returns {@link CommandResult.Decided} instead.
      */
     record Commit(TransactionId id, List<Integer> preparedSlots, Command.AtomicBatch batch)
             implements TransactionCommand {
@@ -98,7 +100,10 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
     }
 
-    /** Deletes the commit record after all slots have finished. The result is {@link CommandResult.Done}. */
+    /**
+     * Deletes the record that a transaction has committed. Sent after every prepared slot has applied its part of the
+     * transaction. The result is {@link CommandResult.Done}.
+     */
     record Forget(TransactionId id) implements TransactionCommand {
         @Override
         public int slot() {

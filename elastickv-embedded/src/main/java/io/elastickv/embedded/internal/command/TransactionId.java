@@ -15,8 +15,8 @@ import io.elastickv.embedded.internal.codec.Writable;
 public record TransactionId(long beganMillis, long random, int primarySlot, long deadlineMillis)
         implements Writable, Comparable<TransactionId> {
     /**
-     * The number of low bits of {@code random} in which the IDs of one transaction attempt may differ. An attempt uses
-     * separate IDs for its commit and for the locks that it takes before the commit.
+     * One attempt to run a transaction uses several IDs: the ID of its commit differs from the IDs of the locks that it
+     * takes before the commit. The {@code random} values of these IDs may differ only in this number of lowest bits.
      */
     public static final int PART_BITS = 12;
 

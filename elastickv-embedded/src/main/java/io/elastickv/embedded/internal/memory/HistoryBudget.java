@@ -14,20 +14,22 @@ import io.elastickv.embedded.internal.command.LimitHistory;
  */
 public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
     /**
-     * The upper bound for the watch history that is kept even when memory is full. A full node still accepts deletes,
-     * and without any history every delete would reset the watches.
+     * The maximum memory that stays reserved for watch history (the recent changes that shards keep for watches) when
+     * the node is full. A full node still accepts deletes. If it kept no history, every delete would force the watches
+     * to reload the current state.
      */
     private static final long MAX_RESERVED_BYTES = 4 << 20;
 
     /**
-     * The fraction of a shard's memory share at which its history limit is set. Changing the limit costs a log entry,
-     * and the margin lets the share vary a little without such a change.
+     * The size limit of a shard's watch history is set to this fraction of the memory that the shard may use for that
+     * history. Changing the limit costs a log entry. The unused remainder lets the available memory shrink a little
+     * before the limit has to change.
      */
     private static final double TARGET = 0.85;
 
     private static final double RAISE_BELOW = 0.7;
 
-    /** Returns how much history all nodes of this JVM keep together when they are full. */
+    /** Returns the total bytes of watch history that the nodes of this JVM keep even when their memory is full. */
     public long reservedBytes() {
         return Math.min(MAX_RESERVED_BYTES, capacityBytes / 64);
     }
@@ -48,7 +50,7 @@ public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
 
     /**
      * Returns the size limit that a node should set for a shard's watch history. The current limit is kept while it is
-     * between 70 % and 100 % of the shard's share.
+     * between 70 % and 100 % of {@code shareBytes}, which is the memory that the shard may use for its history.
      *
      * @param currentBytes the node's current limit, or {@link LimitHistory#UNLIMITED}
      * @param builtInBytes the limit that applies if no node sets a smaller one

@@ -391,8 +391,9 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     }
 
     /**
-     * Logs that a peer has become reachable or unreachable. The INFO level is used only when a cluster member becomes
-     * unreachable or returns. Members that connect at startup and clients that come and go are routine.
+     * Logs that a peer has become reachable or unreachable. Uses the INFO level when a cluster member becomes
+     * unreachable or becomes reachable again. Uses DEBUG for routine events, such as a member that connects at startup
+     * or a client that comes or goes.
      */
     private void logReachability(String peer, boolean reachable) {
         ClusterLayout layout = membership.layout();
@@ -434,9 +435,10 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         if (storage == null
                 ? membership.layout() != null
                 : NodeDirectory.hasCluster(storage.directory().path())) {
-            // Closing the channel makes the peers treat this node as down, so they replace its replicas after the grace
-            // period unless the node is restarted. A node that is not in a cluster yet keeps its channel open in order
-            // to report the problem to the other seeds.
+            // Close the connections to the cluster, so that the peers treat this failed node as down. Unless the node
+            // is restarted within the grace period, the peers then replace its replicas. A node that is not in a
+            // cluster yet skips this step, because it must stay connected to report its failure to the other seed
+            // nodes.
             threads.control(() -> NodeDisk.closeQuietly(channel));
         }
     }

@@ -29,8 +29,8 @@ final class Acceptor extends ServerSocket {
     private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
 
     /**
-     * The maximum number of unfinished handshakes. A real peer finishes its handshake within a few milliseconds, and
-     * fewer peers than this connect in so short a time.
+     * The maximum number of unfinished handshakes. Real peers do not reach this limit: each handshake takes only a few
+     * milliseconds, and not that many peers connect within a few milliseconds.
      */
     private static final int MAX_UNIDENTIFIED = 64;
 

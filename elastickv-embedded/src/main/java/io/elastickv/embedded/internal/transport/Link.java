@@ -22,16 +22,18 @@ import org.slf4j.LoggerFactory;
  * The state of the communication with one peer: its outbox, its sender thread, the RPCs that await its replies, and its
  * identity.
  *
- * <p>There are up to two connections to the peer. The event loop that owns the fast connection ({@link Wire}) sends the
- * frames of small messages (items) over it. The sender thread sends everything else over the bulk connection, which
- * belongs to JGroups. While there is no fast connection, the sender thread sends the small items too. Only the sender
- * thread writes to the bulk connection, so no other thread can block on the peer. The sender thread sleeps while there
- * is nothing to send, and {@link #signal} wakes it at most once per sleep.
+ * <p>There are up to two connections to the peer. The <em>fast connection</em> ({@link Wire}) belongs to an event loop,
+ * which sends small messages over it in batches called frames. The <em>bulk connection</em> belongs to the JGroups
+ * library and carries everything else. While there is no fast connection, the bulk connection carries the small
+ * messages too.
  *
- * <p>At any time, either the sender thread or an event loop sends the frames of small messages, but never both. The
- * reason is that only the thread that sends the frames can know, after a failure, which of them were not sent. The
- * sender thread passes this role to the event loop's connection between two frames, and takes the role back when that
- * connection closes.
+ * <p>Only the link's sender thread writes to the bulk connection, so a slow peer cannot block any other thread. The
+ * sender thread sleeps while there is nothing to send, and {@link #signal} wakes it at most once per sleep.
+ *
+ * <p>Only one thread at a time sends the frames: either the link's sender thread or an event loop. After a failure,
+ * that thread alone knows which frames were not sent. When a fast connection has opened, the sender thread finishes its
+ * current frame and then lets the event loop take over. When the fast connection closes, the sender thread takes over
+ * again.
  */
 final class Link {
     private static final Logger log = LoggerFactory.getLogger(Link.class);
@@ -90,7 +92,10 @@ final class Link {
     private volatile @Nullable Connection connection;
     private int nextTransferId;
 
-    /** The fast connection that sends the frames of small items, or null while the sender thread sends them. */
+    /**
+     * The fast connection over which an event loop sends the small messages, or null while the sender thread sends them
+     * over the bulk connection.
+     */
     private final AtomicReference<@Nullable Wire> wire = new AtomicReference<>();
 
     /**
@@ -102,7 +107,10 @@ final class Link {
     /** The state with which {@link Wires} decides when to try opening a fast connection. */
     final WireAttempts wireAttempts = new WireAttempts();
 
-    /** Whether the sender thread is in a call that may block. Read by the monitor. */
+    /**
+     * Whether the sender thread is connecting or writing to the peer, which may block. If the peer becomes unreachable
+     * while this is true, the connection is closed to release the thread.
+     */
     private volatile boolean sending;
 
     // The identity that the peer reports. Written by LinkTable under its lock.
@@ -134,7 +142,10 @@ final class Link {
     /** Whether the peer is a configured seed. A seed is pinged even if it is not in the JGroups view. */
     volatile boolean seed;
 
-    /** Whether a higher layer supplied this address for the peer's name. Such a peer is pinged like a seed. */
+    /**
+     * Whether a higher layer supplied this link's address as the address of a named node, for example from the
+     * cluster's metadata. If so, the peer is pinged even if JGroups does not list it as a member.
+     */
     volatile boolean learned;
 
     /** Whether the discovery found the peer. Such a peer is pinged like a seed. */
@@ -206,7 +217,10 @@ final class Link {
         }
     }
 
-    /** Returns whether items can be sent, which is not the case shortly after a failed connection attempt. */
+    /**
+     * Returns whether messages can be sent to the peer. Returns false for a short time after a failed connection
+     * attempt.
+     */
     boolean isOpen() {
         long until = closedUntilNanos;
         return until == 0 || context.nanos() >= until;
@@ -541,7 +555,9 @@ final class Link {
             if (call == null || call.frame != 0) {
                 transfer.offset = 0; // Send the whole item again over the next connection.
             } else {
-                outbox.endTransfer(transfer); // The last chunk may have arrived, so the request must not be repeated.
+                // The write failed, but the peer may have received the last chunk of the request, so do not send the
+                // request again.
+                outbox.endTransfer(transfer);
             }
         }
         failSent();

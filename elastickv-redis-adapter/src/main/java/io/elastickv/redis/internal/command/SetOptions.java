@@ -62,7 +62,7 @@ final class SetOptions {
     private void time(Call call, int index) {
         for (Unit candidate : Unit.values()) {
             if (call.is(index, candidate.name().toLowerCase(java.util.Locale.ROOT))) {
-                // As in Redis, the same unit may be given twice, and the last value wins.
+                // As in Redis, the same expiry option (such as EX) may be given twice, and the last value wins.
                 if (index + 1 >= call.size() || keepTtl || persist || (timeIndex != 0 && unit != candidate)) {
                     break;
                 }

@@ -7,17 +7,23 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the nodes that are fetching a snapshot of a local replica, and their progress. Transferring a large state
- * takes minutes, and a caller that waits for the new replica must know whether the transfer is advancing. Writing and
- * loading a checkpoint report no progress, so those phases get a time allowance that grows with the size of the state.
- * Thread-safe.
+ * Tracks the progress of other nodes that are fetching a snapshot of a replica on this node. A snapshot is a checkpoint
+ * (the replica's state on disk) that is sent to another node. Thread-safe.
+ *
+ * <p>Sending a large snapshot takes minutes, so a caller that waits for the receiver must know whether the transfer is
+ * advancing. Two phases report no progress: this node's writing of the checkpoint, and the receiver's loading of it.
+ * Each of these phases counts as advancing for a limited time (its <em>time allowance</em>), which grows with the size
+ * of the checkpoint.
  */
 public final class StateReaders {
 
     /** The fixed part of the time allowance for writing or loading a checkpoint. */
     private static final long LEAST_NANOS = 30_000_000_000L;
 
-    /** The throughput that the time allowance assumes. It is lower than that of any disk suitable for storing data. */
+    /**
+     * The disk throughput that is assumed when calculating how long writing or loading a checkpoint may take. Any disk
+     * that is suitable for storing data is faster.
+     */
     private static final long BYTES_PER_SECOND = 8 << 20;
 
     private static final long STEP_SECONDS = 5;

@@ -31,8 +31,9 @@ public final class LeaseMark {
     private LeaseMark() {}
 
     /**
-     * Creates or deletes the marker file to match the setting. Call this method after locking the directory and before
-     * the node joins the cluster. Blocks for {@code longestNanos} if leases were just turned off.
+     * Creates the marker file if {@code leases} is true, and deletes it otherwise. Before deleting an existing file,
+     * blocks for {@code longestNanos} so that the leader leases of the node's previous run expire. Call this method
+     * after locking the data directory and before the node joins the cluster.
      *
      * @throws IllegalStateException if the wait is interrupted, or if the file cannot be created or deleted
      */

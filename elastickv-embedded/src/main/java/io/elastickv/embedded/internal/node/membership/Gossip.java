@@ -83,8 +83,8 @@ public final class Gossip {
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             NodeStatus status = NodeStatus.decode(payload);
             if (from.isEmpty()) {
-                // Another process uses the sender's name, so the periodic status messages do not reach the sender. The
-                // sender therefore always gets this node's full status in the response.
+                // The sender has the same node name as another process. This node's periodic status messages go to that
+                // other process, so always send the full status in the response.
                 responder.reply(own().encode());
                 return;
             }

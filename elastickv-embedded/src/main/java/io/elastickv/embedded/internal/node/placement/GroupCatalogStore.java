@@ -32,9 +32,10 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the catalog as keys in the catalog's Raft group. Each change is one atomic batch, which takes effect only if
- * the revision record has not changed since the change was computed. The methods block and are called on the placement
- * driver's thread.
+ * Stores the cluster's metadata (the catalog) as keys in the catalog's Raft group. One of the keys holds the catalog's
+ * revision number, and every change rewrites that key. A change is one atomic batch, which takes effect only if the
+ * revision is still the one from which the change was computed. The methods block and are called on the thread that
+ * executes placement operations.
  */
 public final class GroupCatalogStore implements CatalogStore {
 
@@ -97,8 +98,8 @@ public final class GroupCatalogStore implements CatalogStore {
             if (before == null && after == null) {
                 return CatalogState.EMPTY;
             }
-            // Separate reads do not form a consistent snapshot. However, every change writes the revision record, so an
-            // unchanged record proves that nothing changed in between.
+            // The reads above are not atomic. However, every change of the catalog writes the revision key. If that key
+            // has the same version before and after the reads, the catalog did not change in between.
             if (before != null && after != null && before.version() == after.version()) {
                 return state(found.keys(), values.values());
             }
@@ -190,7 +191,8 @@ public final class GroupCatalogStore implements CatalogStore {
 
     private <T> T await(CompletableFuture<T> future, long deadlineNanos) throws CatalogException {
         try {
-            // The router completes every operation by its deadline, so the extra time is only a safeguard.
+            // The router completes every operation by its deadline. Waiting TIMEOUT_NANOS beyond the deadline is only a
+            // safeguard.
             return waiting.get(future, deadlineNanos - waiting.nanos() + TIMEOUT_NANOS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

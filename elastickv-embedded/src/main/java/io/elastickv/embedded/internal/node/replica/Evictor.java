@@ -20,9 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the expired keys of the shards that this node leads. Expired keys are already invisible to readers, so
- * deleting them is not urgent. Finding them requires a scan of every bucket that contains an expired key, so each scan
- * is followed by a pause proportional to its duration. Thread-safe.
+ * Deletes the expired keys of the shards that this node leads. Thread-safe.
+ *
+ * <p>Finding the expired keys is expensive: a shard stores its keys in several hash maps (buckets), and every bucket
+ * that contains an expired key must be scanned. Deleting the keys is not urgent, because readers already cannot see
+ * them. To limit the cost, each scan is followed by a pause that is proportional to the scan's duration.
  */
 public final class Evictor {
 
@@ -38,12 +40,15 @@ public final class Evictor {
     private static final long BYTES_OF_A_COMMAND = 8 << 20;
 
     /**
-     * The length of a pause as a multiple of the preceding scan. This limits scans to 5 % of a processor, unless keys
-     * expire faster than they are deleted.
+     * The pause after a scan for expired keys lasts this many times as long as the scan, so that scans use only 5 % of
+     * a processor. If keys expire faster than they are deleted, the pause lasts only as long as the scan.
      */
     private static final int PAUSES = 19;
 
-    /** The maximum pause. A scan may seem to take very long if the process was suspended during the scan. */
+    /**
+     * The maximum pause between two scans. The pause grows with the duration of the previous scan, so without this
+     * limit, suspending the process during a scan would cause a very long pause.
+     */
     private static final long LONGEST_PAUSE_NANOS = 5_000_000_000L;
 
     private final Collection<ShardHost> shards;
@@ -105,7 +110,8 @@ public final class Evictor {
             try {
                 behind |= evict(host) == MOST_KEYS;
             } catch (RuntimeException | Error e) {
-                // For example, the replica was closed in the meantime. The other shards must still be scanned.
+                // A scan can fail, for example because the replica was closed in the meantime. Continue with the other
+                // shards.
                 LOG.debug(
                         "expired keys of {} are not deleted now",
                         GroupName.of(host.group().groupId()),

@@ -3,10 +3,12 @@ package io.elastickv.embedded.internal.placement.catalog;
 import java.util.regex.Pattern;
 
 /**
- * Distinguishes a replica from every other replica of the same shard that its node has or once had. The text form is
- * the key of the replica's {@link io.elastickv.embedded.internal.raft.MemberId}. The text is {@code directory} for a
- * replica that was created when the cluster was formed, and {@code directory.version} for a replica that was added
- * later.
+ * Distinguishes a replica from every other replica of the same shard that its node has or once had.
+ *
+ * <p>The {@link #text() text form} of a replica key is part of the replica's
+ * {@link io.elastickv.embedded.internal.raft.MemberId}. For a replica that was created when the cluster was formed, the
+ * text is the value of {@code directory}. For a replica that was added later, a dot and the value of {@code version}
+ * follow.
  *
  * <p>The version in the key makes it possible to tell that a replica will never be a member again. Each Raft
  * configuration has a version, and a leader adds a replica only while the current configuration's version is lower than
@@ -39,8 +41,8 @@ public record ReplicaKey(String directory, long version) {
     }
 
     /**
-     * Returns the first eight digits of the data directory identity {@code nodeId}, which is the form that keys
-     * contain.
+     * Returns the first eight digits of {@code nodeId}, which is the identity of a data directory. A replica key
+     * contains only these digits.
      */
     public static String directoryOf(String nodeId) {
         return nodeId.length() <= DIGITS ? nodeId : nodeId.substring(0, DIGITS);

@@ -14,8 +14,9 @@ public record ShardStamps(
         long transferredMillis, long movedMillis, long splitMillis, long mergedMillis, long failedMillis) {
 
     /**
-     * The time of an event that never happened. The value precedes every cooldown, and is far enough from
-     * {@link Long#MIN_VALUE} that differences do not overflow.
+     * The time of an event that never happened. The value is so far in the past that any waiting period after the event
+     * is over. It is still far enough from {@link Long#MIN_VALUE} that subtracting it from the current time does not
+     * overflow.
      */
     public static final long NEVER = Long.MIN_VALUE / 4;
 

@@ -151,8 +151,8 @@ public sealed interface RaftMessage {
     record TimeoutNow(long term) implements RaftMessage {}
 
     /**
-     * Announces that the leader of an idle group stops sending heartbeats. A member responds only if it cannot become
-     * quiescent.
+     * Announces that the leader stops sending heartbeats because the group is idle. A member responds only if it cannot
+     * enter this idle state without heartbeats (quiescence).
      *
      * @param term the leader's term
      * @param commitIndex the leader's commit index, which is also its last index
@@ -191,9 +191,9 @@ public sealed interface RaftMessage {
     record SnapshotRequired(long term, long leastIndex) implements RaftMessage {}
 
     /**
-     * Asks the leader to disregard the sender's earlier acknowledgements, and to report the index up to which the
-     * sender must recover before it may vote. A member sends this request if it has lost the tail of its log, or if it
-     * cannot verify that its log matches the leader's log.
+     * Asks the leader to disregard the sender's earlier acknowledgements, and to report the leader's last log index.
+     * The sender may vote again only after it has recovered its log up to that index. A member sends this request if it
+     * has lost the tail of its log, or if it cannot verify that its log matches the leader's log.
      *
      * @param term the sender's term
      * @param context an identifier that the response echoes; a member never reuses it, even after a restart
