@@ -75,9 +75,9 @@ public interface Backups {
      * Passes a consistent snapshot of all keys with a given prefix to a visitor. Writes are paused for a few
      * milliseconds while the snapshot is taken.
      *
-     * <p>The matching keys and values pass through a temporary file, and the matching keys must fit in the heap. Unless
-     * the keys belong to a small {@link DistributedMap}, this method reads the whole store and waits for any
-     * checkpoints that are being written.
+     * <p>The keys that have the prefix are written to a temporary file together with their values. These keys must also
+     * fit in the heap. Unless the keys belong to a small {@link DistributedMap}, this method reads the whole store and
+     * waits for any checkpoints that are being written.
      *
      * @param prefix the prefix of the keys to visit
      * @param timeout the maximum duration of the scan

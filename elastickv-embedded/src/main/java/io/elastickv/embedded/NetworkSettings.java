@@ -92,7 +92,8 @@ final class NetworkSettings {
             throw new IllegalArgumentException(
                     "port = 0: a node that stores data needs a fixed port, so that other nodes can reach it");
         }
-        // Use the spelling from the seed list, because the other nodes know this node by that spelling.
+        // If the seed list contains this node's address, possibly written differently, use the form in the list. The
+        // other nodes know this node by that form.
         return AddressList.asWritten(seeds, new PeerAddress(actualHost, actualPort));
     }
 

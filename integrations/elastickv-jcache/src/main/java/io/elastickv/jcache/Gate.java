@@ -5,7 +5,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Prevents other threads from calling a listener or loader while it is being closed or after it is closed. */
+/** Guards a cache listener or cache loader, so that other threads cannot call it once its closing has begun. */
 final class Gate {
     private static final Logger LOG = LoggerFactory.getLogger(Gate.class);
 

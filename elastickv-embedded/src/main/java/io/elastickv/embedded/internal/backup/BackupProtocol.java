@@ -62,7 +62,8 @@ final class BackupProtocol {
 
     /**
      * The log position at which a shard has paused its writes for an export, and the slots that the shard owns at that
-     * position. Only the response to a freeze request sets all fields. The other responses set only the term.
+     * position. Only the response to a <i>freeze</i> request, which pauses the writes, sets all fields. The other
+     * responses set only the term.
      */
     record Standing(long term, long index, long logTimeMillis, List<SlotRange> slots) {
 

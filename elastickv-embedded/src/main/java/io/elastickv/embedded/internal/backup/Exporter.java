@@ -39,12 +39,12 @@ final class Exporter {
     private static final long CALL_NANOS = 5_000_000_000L;
 
     /**
-     * The shortest time for which the exporter retries an unresponsive node before it abandons the attempt. The value
-     * is twice the time after which the transport considers a silent node unreachable.
+     * The shortest time for which the exporter retries an unresponsive node before it abandons the current attempt to
+     * export. The value is twice the time after which the transport considers a silent node unreachable.
      *
-     * <p>The actual retry time equals the time that the attempt had already run when the node last responded, because a
-     * restart would repeat that much work. The retry time is never less than this value and never more than
-     * {@link #MOST_SILENCE_NANOS}.
+     * <p>Abandoning an attempt wastes its work, so an attempt that has run for longer also retries for longer. The
+     * retry time equals the time from the start of the attempt's transfer to the node's last response, but is at least
+     * this value and at most {@link #MOST_SILENCE_NANOS}.
      */
     private static final long LEAST_SILENCE_NANOS = 2_000_000_000L;
 
@@ -119,7 +119,10 @@ final class Exporter {
         }
     }
 
-    /** Fetches one shard's part. The next blocks are requested while the current blocks are written. */
+    /**
+     * Fetches one shard's part of the snapshot and writes it to the backup file. The part arrives in blocks of entries,
+     * and the next blocks are requested while the current blocks are being written.
+     */
     private ShardCut fetch(long export, Part part, List<Part> left, BackupWriter writer, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
         long next = 0;

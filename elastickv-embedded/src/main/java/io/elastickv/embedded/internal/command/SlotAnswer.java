@@ -36,15 +36,15 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
         }
     }
 
-    /** The changes in a range of slots, limited to the slots that the shard owns. */
+    /** The changes to watched keys in a range of slots. Only the slots that the responding shard owns are covered. */
     record Changes(Status status, List<Part> parts) implements SlotAnswer {
         private static final List<Status> STATUSES =
                 List.of(Status.NEWS, Status.NOTHING_NEW, Status.UNWATCHED, Status.TOO_OLD);
 
         /**
-         * The outcome of a query for changes. The result has a list of changes and cursor positions only with
-         * {@code NEWS} and {@code NOTHING_NEW}. After {@code UNWATCHED}, the caller must register the watch with a
-         * {@link WatchCommand}.
+         * The outcome of a query for changes to watched keys. Only with {@code NEWS} and {@code NOTHING_NEW} does the
+         * result contain the list of changes and the positions from which the next query continues. After
+         * {@code UNWATCHED}, the caller must register its watch on the keys with a {@link WatchCommand}.
          */
         public enum Status {
             NEWS,

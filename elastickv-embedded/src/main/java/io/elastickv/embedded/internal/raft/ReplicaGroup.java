@@ -426,7 +426,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     void guarded(Runnable step) {
         try {
             if (core.isQuiescent()) {
-                // A quiescent core receives no periodic ticks, so its clock must be updated first.
+                // While the group is quiescent (idle, without heartbeats), no periodic tick advances the core's clock.
+                // Update the clock before running the operation.
                 core.tick(loop.nowNanos(), clockMillis());
             }
             step.run();
@@ -455,8 +456,9 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             carryOutAll(batch);
             Incoming incoming = checkpoints.takeIncoming();
             if (incoming != null) {
-                // The snapshot is installed only after the core's pending log writes have been added to the batch. The
-                // records in the log are then in the same order as the core's decisions.
+                // Install the snapshot only after the log writes that the core requested earlier have been added to the
+                // batch. This way, those writes precede the snapshot's record in the log, in the order in which the
+                // core handled them.
                 install(incoming, batch);
                 carryOutAll(batch);
             }
@@ -554,7 +556,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         Snapshot snapshot = incoming.snapshot();
         try (incoming) {
             if (!core.acceptsSnapshot(snapshot.index())) {
-                // The state machine has advanced in the meantime and must not be rolled back.
+                // The snapshot no longer fits. For example, the state machine may have advanced past the snapshot
+                // during the fetch, and must not be rolled back.
                 core.snapshotFailed();
                 return;
             }
@@ -576,7 +579,10 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         }
     }
 
-    /** Reports to the core that the writes of {@code mark} are durable, and sends the messages that waited for them. */
+    /**
+     * Reports to the core that the log write described by {@code mark} is durable, and sends the messages that were
+     * held back until then.
+     */
     void durable(LogWrites.DurabilityMark mark) {
         if (failed || closed) {
             return;
@@ -596,7 +602,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
                 transport.send(outbound.to(), groupId, outbound.message());
             }
         } catch (RuntimeException | Error e) {
-            // The exception is not propagated, because the other groups of the same batch must still be notified.
+            // The exception is not propagated, because other groups had writes in the same batch, and must still be
+            // told that their writes are durable.
             fail("the replica failed", e);
         }
     }

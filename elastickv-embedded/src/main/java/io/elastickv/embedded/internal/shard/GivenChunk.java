@@ -26,8 +26,9 @@ record GivenChunk(GivenSlots slots, ShardStore store) {
     }
 
     /**
-     * Reads all entries and returns them, with the given log time and sessions, in the form that is sent to the
-     * receiving shard. Scans the whole store of these slots. May be called from any thread.
+     * Reads all entries of the handed-over slots by scanning the whole {@code store}. Returns the entries, together
+     * with the given log time and client sessions, in the form that is sent to the shard that takes over the slots. May
+     * be called from any thread.
      */
     MergeChunk read(long logTimeMillis, List<MergeChunk.Session> sessions) {
         SlotSpan span = slots.slots();

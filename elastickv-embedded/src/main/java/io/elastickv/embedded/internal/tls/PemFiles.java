@@ -37,8 +37,8 @@ public final class PemFiles {
     private PemFiles() {}
 
     /**
-     * Creates a context from PEM files. The three paths may refer to the same file. The node's certificate is
-     * identified by its private key, so the chain may be in any order.
+     * Creates a TLS context from PEM files. The three paths may refer to the same file. The certificates in the chain
+     * may be in any order, because the node's own certificate is recognized as the one that matches the private key.
      */
     public static SSLContext context(Path certificate, Path privateKey, Path authorities)
             throws GeneralSecurityException, IOException {
@@ -125,7 +125,8 @@ public final class PemFiles {
                         Der.of(Der.OCTET_STRING, encoded));
         PrivateKey key =
                 KeyFactory.getInstance(certified.getAlgorithm()).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
-        // Check that the key and the certificate are a pair. During a rotation, one file is replaced before the other.
+        // Check that the key and the certificate are a pair. They may not be while they are being renewed, because one
+        // file is replaced before the other.
         Signature signature = Signature.getInstance(
                 switch (key.getAlgorithm()) {
                     case "RSA", "RSASSA-PSS" -> "SHA256withRSA";

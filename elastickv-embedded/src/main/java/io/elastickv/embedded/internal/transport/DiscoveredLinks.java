@@ -158,7 +158,10 @@ final class DiscoveredLinks {
         return same.isEmpty() ? all : same;
     }
 
-    /** Records a failure but keeps the previous result, because the nodes still exist when the name service is down. */
+    /**
+     * Records that the discovery of nodes has failed. The addresses found earlier are kept, because the nodes still
+     * exist when the name service is down.
+     */
     private synchronized void failed(Throwable cause) {
         String why = "the discovery fails: " + cause;
         if (!stopped && !why.equals(failure)) {

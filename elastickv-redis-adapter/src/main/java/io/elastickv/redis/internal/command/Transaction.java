@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes an {@code EXEC} with optimistic concurrency control. The transaction reads the data that its commands need
- * and runs the commands in order against an {@link Overlay} of that data. It then commits the writes in one batch,
- * provided that none of the keys it read has changed. After a conflict, the transaction starts again. The transaction
- * therefore takes effect atomically, and its replies reflect the state at that point.
+ * and runs the commands in order against an {@link Overlay}, which holds that data and collects the writes in memory.
+ * It then commits the writes in one batch, provided that none of the keys it read has changed. After a conflict, the
+ * transaction starts again. The transaction therefore takes effect atomically, and its replies reflect the state at the
+ * moment when it takes effect.
  */
 public final class Transaction implements Handler {
 
@@ -54,8 +55,9 @@ public final class Transaction implements Handler {
     private final Snapshot.NeededReads neededReads = new Snapshot.NeededReads();
 
     /**
-     * Creates the transaction and runs its commands that have no keys. These commands affect only the connection and
-     * the adapter, so they run once, on the event loop.
+     * Creates the transaction and runs those of its commands that have no keys. Such commands affect only the
+     * connection and the Redis server, not the stored data. They therefore run only once, on the event loop, even if
+     * the transaction is retried.
      */
     Transaction(List<QueuedCommand> commands, Watches watches, long bytes, Call exec, Server server, Retry retry) {
         this.commands = commands;
@@ -108,8 +110,8 @@ public final class Transaction implements Handler {
         watches.keys().forEach(neededReads::info);
         neededReads.add(blind.neededReads());
         if (reply == null && neededReads.isEmpty()) {
-            // The transaction is too large to run on the event loop. Request a read that is otherwise unnecessary,
-            // because the commands then run again on the thread that completes the read.
+            // The transaction is too large to run on the event loop. To move it to another thread, request a read whose
+            // result is not needed: the commands will run again on the thread that completes the read.
             neededReads.info(keys[0]);
         }
         if (reply != null && neededReads.isEmpty()) {
@@ -120,15 +122,18 @@ public final class Transaction implements Handler {
                 : retry.untilDone(() -> attempt(store));
     }
 
-    /** Makes one attempt. The result is empty if a key changed between the read and the commit. */
+    /**
+     * Makes one attempt to read the data, run the commands and commit their writes. The result is empty if a key
+     * changed between the read and the commit.
+     */
     private CompletableFuture<Optional<Reply>> attempt(AsyncKeyValueStore store) {
         return read(store, new Snapshot(), neededReads);
     }
 
     private CompletableFuture<Optional<Reply>> read(
             AsyncKeyValueStore store, Snapshot snapshot, Snapshot.NeededReads more) {
-        // A read-only transaction has no commit that would validate its reads, so it reads its values in one consistent
-        // read.
+        // A read-only transaction has no commit that would check whether its keys have changed. It must therefore read
+        // all values as of one point in time.
         return snapshot.read(store, more, !writes && more.needsValues()).thenCompose(done -> {
             if (!done) {
                 return CompletableFuture.completedFuture(Optional.<Reply>empty());
@@ -193,8 +198,8 @@ public final class Transaction implements Handler {
     }
 
     /**
-     * Commits the overlay. A transaction without writes needs no commit if its reads formed a consistent snapshot,
-     * because it took effect at the time of that snapshot.
+     * Commits the writes that the overlay has collected. If there are no writes and all reads saw the store at one
+     * point in time, no commit is needed: the transaction counts as having taken effect at that point.
      */
     private static CompletableFuture<Optional<Reply>> apply(
             AsyncKeyValueStore store, Snapshot snapshot, Overlay overlay, Reply reply) {

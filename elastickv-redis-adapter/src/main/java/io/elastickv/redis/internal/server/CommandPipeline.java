@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
  * concurrently. Adjacent commands on the same key are merged into one store operation where possible. Replies are
  * always sent in the order of the commands.
  *
- * <p>All methods except {@link #ended} must be called on the connection's event loop. Calls that complete on other
- * threads are collected in a lock-free list, and only the first call in the list wakes the event loop.
+ * <p>All methods except {@link #ended} must be called on the connection's event loop. Commands that complete on other
+ * threads are collected in a lock-free list. The event loop is woken only when a command is added to the empty list.
  */
 final class CommandPipeline {
 
@@ -60,7 +60,7 @@ final class CommandPipeline {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandPipeline.class);
     private static final int MAX_GROUP = 128;
-    /** The memory overhead of a call, in addition to its arguments and its reply. */
+    /** The memory overhead, in bytes, of a command in the pipeline, in addition to its arguments and its reply. */
     private static final int CALL_BYTES = 128;
 
     private final CommandTable table;
@@ -261,7 +261,10 @@ final class CommandPipeline {
         }
     }
 
-    /** Starts the calls that are ready, processes the completed calls and writes the replies that are due. */
+    /**
+     * Starts the commands that no longer wait for earlier commands, processes the completed commands, and writes the
+     * replies that are next in order.
+     */
     void drain() {
         draining = true;
         boolean more = true;

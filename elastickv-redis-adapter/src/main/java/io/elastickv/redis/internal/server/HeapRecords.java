@@ -6,8 +6,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 
 /**
- * Keeps TLS records on the heap while they are incomplete or waiting for the socket. A large value is encrypted all at
- * once, so the whole value would otherwise occupy direct memory. See {@link HeapRegion}.
+ * Keeps TLS records on the heap while they are only partly received or are waiting to be written to the socket. A large
+ * value is encrypted all at once, so without this handler the whole encrypted value would occupy direct memory. See
+ * {@link HeapRegion}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Any failure here closes the connection.
 final class HeapRecords extends ChannelDuplexHandler {
@@ -16,9 +17,9 @@ final class HeapRecords extends ChannelDuplexHandler {
     private static final int MAX_SURPLUS_RECORDS = 16;
 
     /**
-     * The number of short TLS records written since the channel became unwritable. The adapter stops writing replies in
-     * that state, but the TLS layer continues to answer protocol messages such as key update requests. The records are
-     * counted so that a client that never reads cannot make them accumulate without limit.
+     * The number of short TLS records written since the channel became unwritable. While the channel is unwritable, the
+     * server writes no Redis replies, but the TLS layer continues to answer protocol messages such as key update
+     * requests. The records are counted so that a client that never reads cannot make them accumulate without limit.
      */
     private int surplus;
 

@@ -54,7 +54,8 @@ public final class CacheSettings {
                 "Serializable",
                 value -> {
                     byte[] bytes = writer.convert(value);
-                    // Reading the value back rejects a class that can be serialized but not deserialized.
+                    // Deserialize the value at once, so that a value that can be serialized but not deserialized is
+                    // rejected before it is stored.
                     Objects.requireNonNull(reader.convert(bytes), "The value would be deserialized as null.");
                     return Bytes.copyOf(bytes);
                 },

@@ -34,8 +34,9 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code checkpoints/}, with the checkpoints
  * </ul>
  *
- * <p>The text files are replaced atomically and durably, and they must agree on the IDs of the node and the cluster.
- * Thread-safe, except that two threads must not write the same file concurrently.
+ * <p>The text files {@code node}, {@code layout} and {@code replicas} are replaced atomically and durably, and they
+ * must agree on the IDs of the node and the cluster. Thread-safe, except that two threads must not write the same file
+ * concurrently.
  */
 public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
 
@@ -151,7 +152,8 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
     }
 
     /**
-     * Rejects a directory that has replicas but no log. The log stores their votes, so the replicas could vote twice.
+     * Rejects a directory that has replicas but no write-ahead log. The log stores the replicas' votes, so without it a
+     * replica could vote twice in one term.
      */
     private static void checkLog(Path directory) throws IOException {
         if (!Files.exists(directory.resolve(HeldReplicas.FILE))) {
@@ -241,14 +243,17 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         return files;
     }
 
-    /** Returns the same files for the write-ahead log, so that a stalled log can be told from a stalled checkpoint. */
+    /**
+     * Returns file operations like those of {@link #files()}, for use by the write-ahead log only. The log has its own
+     * instance so that a stalled log write can be distinguished from a stalled checkpoint write.
+     */
     NodeFiles logFiles() {
         return logFiles;
     }
 
     /**
-     * Sets whether file operations wait for a free descriptor. They wait only while the node runs, because a start or a
-     * close must not hang.
+     * Sets whether a file operation waits when the process has run out of file descriptors. Waiting is enabled only
+     * while the node runs, because starting or closing the node must not hang.
      */
     public void waitForDescriptors(boolean wait) {
         files.setEnabled(wait);
@@ -416,9 +421,9 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
     }
 
     /**
-     * Records that the directory requires the given cluster version. An older library then rejects the directory with a
-     * helpful message. Otherwise that library would fail at the first unknown command and report only the command's
-     * type code.
+     * Records that the directory requires the given cluster version. A release of Elastickv that does not support that
+     * version then rejects the directory with a helpful message. Without this record, such a release would fail at the
+     * first unknown command in the log, and report only the number of the command's type.
      */
     public synchronized void requireVersion(int version) {
         try {
@@ -426,8 +431,8 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                 save(VersionFile.FILE, VersionFile.text(version));
                 savedVersion = version;
             }
-            // The first release ignores the version file, but it does check the format of the replicas file. Save that
-            // file in a newer format, so that the first release rejects this directory too.
+            // The first release must also reject this directory. That release ignores the version file, but it does
+            // check the format of the replicas file, so save the replicas file in a newer format.
             if (version > ClusterVersion.FIRST && replicasFormat != HeldReplicas.NEWEST_VERSION && lastSaved != null) {
                 save(HeldReplicas.FILE, lastSaved.toText(HeldReplicas.NEWEST_VERSION));
                 replicasFormat = HeldReplicas.NEWEST_VERSION;
@@ -441,7 +446,10 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         }
     }
 
-    /** Describes a failed read. The advice for a damaged file is given only if the error has no other explanation. */
+    /**
+     * Returns the message for a file that could not be read. The message ends with advice for the specific error if
+     * there is any, and otherwise with {@code adviceIfDamaged}.
+     */
     private static String unreadable(Path file, Exception error, String adviceIfDamaged) {
         return "file " + file + ": " + error.getMessage() + "; "
                 + FileErrors.advice(error).orElse(adviceIfDamaged);

@@ -37,8 +37,8 @@ final class JoinServer {
 
     /** Handles a join request. Returns immediately, and passes the response to {@code answer} later. */
     void answer(Join join, Consumer<Answer> answer) {
-        // The joining node may be a member that has lost its data directory. Handle the request as a hello first, so
-        // that such a node is recognized as that member, just as if it had contacted the seeds after a restart.
+        // The joining node may be a member that has lost its data directory. To recognize such a member, first handle
+        // the request as a Hello, the message with which a restarted node introduces itself to the seed nodes.
         ClusterLayout known = membership.layout();
         Member former = known == null || !join.discovers() || !membership.isGone(join.name())
                 ? null

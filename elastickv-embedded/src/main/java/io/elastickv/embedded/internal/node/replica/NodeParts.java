@@ -34,7 +34,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
-/** Creates the parts of replicas for a real node, as opposed to a simulated one. */
+/**
+ * Creates the components of a replica, such as its state machine and its Raft core, on a real node rather than a
+ * simulated one.
+ */
 public record NodeParts(
         NodeConfig config,
         NodeDirectory directory,
@@ -109,8 +112,10 @@ public record NodeParts(
 
     /**
      * Returns the command that records in a group's log that acknowledged writes may have been lost. Returns an empty
-     * result if the cluster version does not support the command. The version is read from the data directory rather
-     * than the catalog, because the catalog's group may have no leader after such a loss.
+     * result if the cluster version does not support the command.
+     *
+     * <p>The cluster version is read from the data directory, not from the catalog (the cluster's replicated metadata).
+     * The failure that lost the writes may also have left the catalog's Raft group without a leader.
      */
     private Optional<byte[]> lossMarker(long wallMillis) {
         return directory.requiredVersion() < ClusterVersion.SECOND
@@ -122,8 +127,9 @@ public record NodeParts(
         RaftConfig defaults = RaftConfig.of(memberId);
         long electionNanos = config.consensus().electionTimeout().toNanos();
         long heartbeatNanos = Math.max(10_000_000L, electionNanos / 10);
-        // A leader lease lasts three heartbeat intervals: long enough to survive a lost heartbeat, and short enough
-        // that a new leader does not wait long after a crash.
+        // A leader lease lasts three heartbeat intervals, which is long enough to survive a lost heartbeat. A longer
+        // lease would prolong the outage after a leader crashes, because the next leader must wait for the lease to
+        // expire.
         LeaseTimes leases = config.consensus().leaseReads()
                 ? new LeaseTimes(
                         Math.min(3 * heartbeatNanos, LeaseMark.LONGEST_LEASE_NANOS), LeaseMark.LONGEST_LEASE_NANOS)
@@ -138,7 +144,8 @@ public record NodeParts(
                 MemoryLimits.HERE.inFlightBytes(),
                 defaults.maxUncommittedEntries(),
                 MemoryLimits.HERE.uncommittedBytes(),
-                // Followers that are further behind than this cache receive entries from the log on disk.
+                // The size of the in-memory cache of recent log entries. If a follower needs older entries, the leader
+                // reads them from disk.
                 Math.max(LEAST_CACHE_BYTES, MemoryLimits.HERE.cachedBytes() / replicasHere),
                 origin.preferredLeader().equals(config.name()) ? memberId : null,
                 leases,

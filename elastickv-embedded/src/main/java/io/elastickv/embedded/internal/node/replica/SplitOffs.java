@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the state that a split hands over, until the child replica exists and no longer needs its parent's log. ADR
- * 0013 describes the order of the steps. Thread-safe.
+ * Holds the initial state of each shard that a split creates (the child). The shard that was split (the parent) hands
+ * this state over. This class tracks the child until the child has a local replica that no longer depends on the
+ * parent's log. ADR 0013 describes the steps of a split. Thread-safe.
  */
 public final class SplitOffs implements SplitHost, AutoCloseable {
 
@@ -64,8 +65,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     /** Schedules the creation of the child replica after a live split. */
     public interface Later {
         /**
-         * Runs {@code task} outside the event loops, once the entries that {@code parent} has applied are submitted to
-         * the log. Must be called on the parent's event loop.
+         * Runs {@code task} outside the event loops, once all entries that the shard {@code parent} has applied have
+         * also been submitted for writing to this node's log. Must be called on that shard's event loop.
          *
          * @throws RejectedExecutionException if the node is closing
          */
@@ -90,8 +91,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     }
 
     /**
-     * Ends the recovery phase. From then on, each split submits a task to {@code later}, and that task passes the ID of
-     * the new shard to {@code by}.
+     * Reports that the node has finished replaying its logs at startup. From then on, each split submits a task to
+     * {@code later}, and that task passes the ID of the new shard to {@code by}.
      */
     public void live(Later later, IntConsumer by, Proposer knownBy) {
         taker = by;
@@ -107,7 +108,9 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
         boolean here = later != null && proposer.isHere(parent.shardId(), child.appliedIndex());
         waiting.put(origin.shard(), new Handed(parent, origin, child, later != null, here));
         if (later == null) {
-            return; // The split is being replayed, and the recovery takes the child from the waiting map.
+            // The node is replaying its log at startup. The startup code will take the new shard's state from the map
+            // "waiting".
+            return;
         }
         ShardStateMachine.Ownership left = parent.ownership();
         listener.onShardCreated(
@@ -141,13 +144,19 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
         return waiting.containsKey(shard);
     }
 
-    /** Removes and returns the state that was handed over for {@code shard}, or returns null if there is none. */
+    /**
+     * Removes and returns the initial state that a split produced for the new shard {@code shard}, or returns null if
+     * there is none.
+     */
     @Nullable
     Handed take(int shard) {
         return waiting.remove(shard);
     }
 
-    /** Records that the child has a local replica, which depends on the parent's log until it has a checkpoint. */
+    /**
+     * Records that a shard created by a split now has a local replica. Until that replica has a checkpoint, it depends
+     * on the log of the shard that was split.
+     */
     void hasReplica(Handed handed) {
         unsafe.put(handed.shard(), handed);
     }
@@ -157,7 +166,10 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
         return unsafe.values();
     }
 
-    /** Records that {@code shard} no longer needs its parent's log, because it is durable or is gone from this node. */
+    /**
+     * Records that {@code shard}, which a split created, no longer needs the log of the shard that was split. Either
+     * {@code shard} has its own checkpoint, or it is gone from this node.
+     */
     void safe(int shard) {
         Handed handed = unsafe.remove(shard);
         if (handed != null) {
@@ -166,8 +178,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     }
 
     /**
-     * Frees the states that have not been taken; the next startup recreates them. Must be called after the event loops
-     * have stopped. Idempotent.
+     * Frees the initial states of new shards that no replica has taken yet. The next startup recreates those states by
+     * replaying the splits. Must be called after the event loops have stopped. Idempotent.
      */
     @Override
     public void close() {

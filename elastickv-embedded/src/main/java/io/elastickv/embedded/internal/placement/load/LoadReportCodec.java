@@ -10,15 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes and decodes a {@link LoadReport} as a version byte followed mainly by varints. A replica's rates are stored
- * in hundredths, and the rates of slots in tenths. Each slot is stored as its distance from the previous slot. Slots
- * whose rates round to zero are omitted, so the size of a report depends on the number of busy slots. A report with
- * 10,000 busy slots takes 50 KB.
+ * Encodes and decodes a {@link LoadReport} as a version byte followed mainly by varints. A replica's rates, such as its
+ * reads per second, are stored in units of 0.01, and a slot's rates in units of 0.1. Each slot number is stored as the
+ * difference from the previous slot number. Slots whose rates round to zero are omitted, so the size of a report
+ * depends on the number of busy slots. A report with 10,000 busy slots takes 50 KB.
  *
- * <p>The node's utilization was added to the format without a new version. The original decoder accepts no data after
- * the last replica, but it reads only two bits of each replica's flags byte. The utilization is therefore stored in the
- * other six bits of that byte, with the same value for every replica. Nodes with the original decoder can still read
- * the report.
+ * <p>The node's utilization (the fraction of its capacity in use) was added to the format later, without a new format
+ * version, and older nodes must still be able to read the report. The value could not be appended, because older nodes
+ * accept no data after the last replica. However, they read only two bits of each replica's flags byte. The utilization
+ * is stored in the other six bits, with the same value for every replica.
  */
 public final class LoadReportCodec {
 
@@ -26,8 +26,9 @@ public final class LoadReportCodec {
     private static final int LEADS = 1;
     private static final int CAUGHT_UP = 2;
     /**
-     * The position of the utilization in the flags. The field is 0 if the utilization is unknown. Otherwise, the field
-     * is 1 plus the utilization scaled to {@link #USE_STEPS}.
+     * The lowest of the six bits that hold the node's utilization in a replica's flags byte. These bits hold 0 if the
+     * utilization is unknown. Otherwise they hold {@code 1 + round(utilization * USE_STEPS)}, where the utilization is
+     * between 0 and 1.
      */
     private static final int USE_SHIFT = 2;
 

@@ -12,8 +12,8 @@ public enum Rule {
     /** Moves first the leaderships and then the replicas off a draining node. */
     DRAIN(true),
     /**
-     * Starts and ends hot-key relief for a key whose load a split cannot divide. Relief spreads the key's reads over
-     * the replicas and limits its writes.
+     * Starts and ends relief for a hot key, which is a single key with a high load. Splitting the shard cannot divide
+     * such a load. Relief spreads the key's reads over the replicas and limits its writes.
      */
     HOT_KEY(false),
     /** Splits a shard that is too hot or too large. */

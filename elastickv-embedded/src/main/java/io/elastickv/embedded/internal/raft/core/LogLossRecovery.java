@@ -11,35 +11,39 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>To recover lost entries, the member asks the leader for the leader's last index. The request carries a unique
  * number, so the response is known to date from after the loss. The member has recovered once its log matches the
- * leader's log and is durable up to that index. If the leader changes, the member repeats the request. The term and the
- * vote are never lost, so the member's new acknowledgements remain valid during the recovery.
+ * leader's log and is durable up to that index. If the leader changes, the member repeats the request. The member never
+ * loses its stored term and vote, so the acknowledgements that it sends during the recovery are valid.
  *
  * <p>Catching up to the leader's last index restores every lost entry that matters. An entry that the member
  * acknowledged to the current leader is in that leader's log. An entry that the member acknowledged to an earlier
  * leader is either in the current leader's log too, or it will never be committed.
  *
  * <p>If so many members have lost the tails of their logs that no leader can be elected, their operators may accept
- * data loss. The members then vote, and each vote reports the terms whose entries may be lost (see {@link Ballot}). The
- * group continues from the log of the elected member. Conflicting entries on other members are treated as if they had
- * never been committed. This applies to their logs and also to their checkpoints, which may be ahead of the logs.
+ * data loss. The members then vote despite the loss, and each vote reports the terms whose entries may be lost (see
+ * {@link Ballot}). The group continues from the log of the elected member. If another member has entries that conflict
+ * with that log, those entries are treated as if they had never been committed. This holds even for entries that are
+ * already part of that member's checkpoint, which may be ahead of its log.
  *
  * <p>Because an operator may have accepted data loss, a member never assumes that its committed entries match those of
  * the leader. It serves reads and acknowledges entries only as far as it has verified the match (see {@link Follower}).
- * If the leader's messages do not allow that verification, the member sends a {@link MemoryLost} request. The leader
- * then searches backward from the end of its log for an entry that both logs contain.
+ * If the member cannot verify the match from the leader's messages, it tells the leader to discard the member's earlier
+ * acknowledgements (a {@link MemoryLost} request). The leader then searches backward from the end of its log for an
+ * entry that both logs contain.
  *
- * <p>If the member's log has no entry in common with the leader's log, or the member has committed a different entry
- * than the leader, the member's core stops. Under the conditions that {@link CoreState#contradicted} describes, the
- * member then discards its data and receives the leader's state.
+ * <p>The member's Raft core stops if the member's log has no entry in common with the leader's log, or if the member
+ * has committed an entry that differs from the leader's. If the member may have lost the tail of its log, or its
+ * operator has accepted data loss, the member then discards its data and receives the leader's state (see
+ * {@link CoreState#contradicted}).
  */
 final class LogLossRecovery {
 
     /**
-     * The number of election timeouts for which this member tolerates a new leader whose log appears to have no entry
-     * in common with the local log. After this time the core stops. The appearance can be temporary for two reasons.
-     * First, the leader needs time to search backward from the end of its log for a matching entry. Second, the leader
-     * may have been deposed, while this member already has a snapshot with entries from the successor. A deposed leader
-     * takes up to one election timeout to step down.
+     * The number of election timeouts for which this member waits to find an entry that its log has in common with a
+     * new leader's log. If none is found in that time, the member's Raft core stops.
+     *
+     * <p>The member waits for two reasons. First, the leader needs time to search backward from the end of its log for
+     * a matching entry. Second, the leader may already have been deposed, and this member may hold a snapshot from a
+     * later leader. A deposed leader takes up to one election timeout to step down.
      */
     private static final int VERIFICATION_TIMEOUTS = 3;
 
@@ -98,7 +102,10 @@ final class LogLossRecovery {
         }
     }
 
-    /** Ends the recovery if the log is verified and durable up to the index that the leader reported. */
+    /**
+     * Ends the recovery if, up to the last index that the leader reported, the local log is durable and is known to
+     * match the leader's log.
+     */
     void recovered() {
         if (isLost() && answered && follower.ackableIndex() >= recoverUpTo) {
             s.markRecovered();
@@ -129,8 +136,8 @@ final class LogLossRecovery {
     }
 
     /**
-     * Returns the nanoseconds until the next request is due. The result is zero or negative if a request is due now,
-     * and {@link Long#MAX_VALUE} if no request is needed.
+     * Returns the nanoseconds until this member must send its next {@link MemoryLost} request to the leader. The result
+     * is zero or negative if a request is due now, and {@link Long#MAX_VALUE} if no request is needed.
      */
     long dueInNanos(@Nullable String leader) {
         if (leader == null || !(isLost() || follower.isInDoubt())) {
@@ -139,10 +146,10 @@ final class LogLossRecovery {
         if (!asked) {
             return 0;
         }
-        // The request makes the leader discard this member's earlier acknowledgements. However, a delayed
-        // acknowledgement from before the loss may reach the leader after the request. The leader then assumes that
-        // this member has entries that it has lost, and the leader's append requests stop matching. The request is
-        // therefore repeated if no append request has matched for some time.
+        // A MemoryLost request makes the leader discard this member's earlier acknowledgements. However, an
+        // acknowledgement sent before the member lost its entries may be delayed and arrive after the request. The
+        // leader then believes that the member still has those entries, and sends appends that do not match the
+        // member's log. The member therefore repeats the MemoryLost request if no append has matched for some time.
         return answered
                 ? matchedAtNanos + s.config.electionTimeoutNanos() / 2 - s.nowNanos
                 : askedAtNanos + s.config.heartbeatIntervalNanos() - s.nowNanos;
