@@ -102,8 +102,9 @@ final class ElasticWatch {
     }
 
     /**
-     * Adds the current rates of {@code nodes} to {@code served}, and removes the nodes that are not in the list. A node
-     * that has left the cluster may still appear in the first samples and must not count.
+     * Adds each node's current operations per second to that node's sum in {@code served}, and drops the sums of nodes
+     * that are not in {@code nodes}. A node that has left the cluster may still appear in the first samples and must
+     * not count.
      */
     static void add(Map<String, Double> served, List<NodeLoadInfo> nodes) {
         nodes.forEach(node -> served.merge(node.node(), node.opsPerSecond(), Double::sum));

@@ -182,7 +182,10 @@ final class ScaleRun {
                 .sum();
     }
 
-    /** Returns the size of the shards that each node leads, as a multiple of the mean. */
+    /**
+     * Returns, for each node, the total size of the shards that it leads, divided by the mean of that total over all
+     * nodes.
+     */
     private static Map<String, Double> led(ClusterView view) {
         Map<String, Double> led = new TreeMap<>();
         for (ShardInfo shard : view.shards()) {

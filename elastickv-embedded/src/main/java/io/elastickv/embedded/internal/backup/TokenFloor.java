@@ -19,7 +19,11 @@ import org.slf4j.LoggerFactory;
 record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) {
     private static final Logger LOG = LoggerFactory.getLogger(TokenFloor.class);
 
-    /** Writes a {@link RestoreMarker} with the given time to every shard, and blocks until all markers are written. */
+    /**
+     * Tells every shard that a backup taken at the time {@code millis} is being restored, so that the shard issues
+     * larger fencing tokens than those from before the backup. Blocks until every shard has written the
+     * {@link RestoreMarker}.
+     */
     void raise(long millis, long deadlineNanos) {
         if (!hasLocks() && millis <= wallMillis.getAsLong()) {
             return;
@@ -41,8 +45,9 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
     }
 
     /**
-     * Returns whether the cluster is known to support locks. The result is false while any member runs the first
-     * release, and also for a moment after a new cluster has formed, until the cluster version is determined.
+     * Returns whether all members are known to run a release that supports locks. The result is false while any member
+     * runs the first release (commit 4d3ea7a), which has no locks. It is also false for a moment after a new cluster
+     * has formed, until the cluster version is determined.
      */
     private boolean hasLocks() {
         return version.isAtLeast(ClusterVersion.SECOND);

@@ -6,11 +6,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Holds one {@link SizeKeeper} for each bounded map on this node. All views of a map with the same bound share the
- * keeper. Thread-safe.
+ * Holds this node's {@link SizeKeeper}s, each of which enforces the maximum size of one named map. All objects that
+ * access the same map with the same maximum size share one keeper. Thread-safe.
  */
 public final class SizeBounds {
-    /** When there are more keepers than this number, a keeper is discarded as soon as it becomes idle. */
+    /**
+     * While this node has more {@link SizeKeeper}s than this number, each one is discarded as soon as it becomes idle.
+     */
     private static final int REMEMBERED = 256;
 
     record Bound(String map, long maxEntries) {

@@ -43,6 +43,9 @@ public interface SplitHost {
      */
     default void ownerChanged(ShardStateMachine shard) {}
 
-    /** The term of the position just before the first entry of a child's log. */
+    /**
+     * The Raft term in which the log of a split-off shard starts. It counts as the term of the index just before that
+     * log's first entry.
+     */
     long FIRST_TERM = 1;
 }

@@ -10,14 +10,18 @@ import org.jspecify.annotations.Nullable;
  * The send queue for one peer. Any thread may add messages (items), and one thread at a time takes them. The lock is
  * never held for longer than it takes to copy bytes.
  *
- * <p>A small item is written immediately into the current frame, so the items that several threads and groups add
+ * <p>A small item is written immediately into the current frame, so the items that several threads and Raft groups add
  * between two sends travel in one frame. A large item is queued whole and sent in chunks. Chunks alternate with frames
- * of small items, so a large item delays small items by at most one chunk. JGroups' own messages are queued separately
- * and unchanged.
+ * of small items, so a large item delays small items by at most one chunk.
  *
- * <p>Small and large items have separate size limits, so that heartbeats can be queued while large values are waiting.
- * A single large item is always accepted, whatever its size. A large group message is encoded only when its turn comes,
- * so until then it needs no memory beyond the log entries that it refers to.
+ * <p>The messages of the JGroups library's own protocols have a queue of their own and are sent unchanged.
+ *
+ * <p>The queued small items and the queued large items each have their own limit on total bytes, so that heartbeats can
+ * be queued while large values are waiting. If no other large item is queued, a large item is accepted whatever its
+ * size.
+ *
+ * <p>A large message of a Raft group is encoded only when it is about to be sent. Until then, it needs no memory beyond
+ * the log entries that it refers to.
  *
  * <p>Frames are numbered in the order in which they are sent. Each pending RPC records the number of the frame that
  * carries its request ({@link PendingCalls.Call#frame}), so that after a failure the link can tell whether the request
@@ -101,7 +105,10 @@ final class Outbox {
         return addGroup(groupId, m, false);
     }
 
-    /** Adds a group message. With {@code bulk}, a small message also queues behind the large items. */
+    /**
+     * Queues a message of a Raft group. If {@code bulk} is true, the message joins the queue of large items even if it
+     * is small.
+     */
     boolean addGroup(int groupId, EncodedMessage m, boolean bulk) {
         int size = m.size();
         int itemBytes = Frames.GROUP_HEADER_BYTES + size;

@@ -26,7 +26,8 @@ final class WireAttempts {
     }
 
     /**
-     * Records that there is no fast connection, and returns whether this node should open one now.
+     * Records that there is no {@link Wire} (a connection that an event loop reads and writes directly) to the peer,
+     * and returns whether this node should open one now.
      *
      * @param first whether this node, and not the peer, is the side that normally connects
      */

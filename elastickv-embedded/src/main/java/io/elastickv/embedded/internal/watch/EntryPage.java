@@ -39,15 +39,18 @@ public record EntryPage(
 
     /** Reads one page. A read that has failed can be repeated. */
     public interface Source {
-        /** Returns the slot in which the page starts. Earlier pages cover all lower slots and no higher slot. */
+        /**
+         * Returns the slot in which the page starts. Pages are read in slot order, so earlier pages have covered all
+         * lower slots and have not reached any higher slot.
+         */
         int slot();
 
         CompletableFuture<EntryPage> read(Store store);
 
         /**
-         * Returns a source that lists the keys of {@code firstSlot} and all higher slots again, instead of using a list
-         * that was read earlier. The new source therefore also finds the keys that were created in those slots before
-         * this call.
+         * Returns a replacement for this page reader that discards the keys already listed for {@code firstSlot} and
+         * all higher slots, and scans those slots again. The replacement therefore also finds keys that were created in
+         * those slots between the earlier scan and this call.
          *
          * @param firstSlot a result of {@link EntryPage#nextRelistableSlot} for this source's slot
          */
@@ -126,19 +129,19 @@ public record EntryPage(
         return (slot / bucketSlots + 1) * bucketSlots;
     }
 
-    /** Returns the source of the first page of a map. Pages are read from the key index, each from one shard. */
+    /** Returns a reader for the first page of a map's entries. Each page comes from the key index of a single shard. */
     public static Source ofMap(byte[] prefix, SlotQuery.Entries.Detail detail) {
         return ofMap(prefix, detail, new SlotRange(0, KeySlot.COUNT - 1));
     }
 
-    /** Returns the source of the first page of the map entries in the given slots. */
+    /** Returns a reader for the first page of those entries of a map that are in the given slots. */
     public static Source ofMap(byte[] prefix, SlotQuery.Entries.Detail detail, SlotRange slots) {
         return indexed(new SlotQuery.Entries(slots.first(), new byte[0], slots.last(), prefix, detail));
     }
 
     /**
-     * Returns the source of the first page of the selected keys. If the selector is a prefix that does not belong to a
-     * map, reading the pages scans the whole store.
+     * Returns a reader for the first page of the entries that {@code keys} selects. If {@code keys} is a prefix that
+     * does not belong to a named map, reading all pages scans the whole store.
      */
     static @Nullable Source of(KeySelector keys) {
         if (keys.exact()) {

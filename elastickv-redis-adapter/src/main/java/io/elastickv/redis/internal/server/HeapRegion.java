@@ -14,7 +14,10 @@ import java.nio.channels.WritableByteChannel;
  */
 final class HeapRegion extends AbstractReferenceCounted implements FileRegion {
 
-    /** The size up to which a string is sent more efficiently in one write together with the adjacent buffers. */
+    /**
+     * A string is sent as a {@code HeapRegion} only if it is larger than this size. A smaller string is sent more
+     * efficiently in one write together with the output before and after it.
+     */
     static final int MIN_BYTES = 64 * 1024;
 
     private static final int CHUNK_BYTES = 64 * 1024;

@@ -76,8 +76,8 @@ final class Session implements ClientState {
     }
 
     /**
-     * Returns whether the reply to the current command must still be suppressed after the command has run. The command
-     * may have switched replies on.
+     * Returns whether the reply to the command that has just run must be suppressed. The result can differ from that of
+     * {@link #suppressNext}, because the command may have been {@code CLIENT REPLY ON}.
      */
     boolean suppresses() {
         boolean result = replies == ReplyMode.OFF || skipping;

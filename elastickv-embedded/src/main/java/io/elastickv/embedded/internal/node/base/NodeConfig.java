@@ -173,7 +173,11 @@ public record NodeConfig(
         public static final Driving OFF = new Driving(false, DriverSettings.DEFAULT, UnaryOperator.identity());
     }
 
-    /** Returns the settings from {@link Driving}, combined with this node's grace period and load spreading rule. */
+    /**
+     * Returns the placement driver's settings from {@link Driving}, with two values taken from this node's
+     * configuration: how long a node may be unreachable before its replicas are replaced, and when load is spread over
+     * the nodes.
+     */
     public DriverSettings driverSettings() {
         PlanSettings planning = placement.driving.settings().planning().withGraceMillis(placement.graceMillis);
         return placement

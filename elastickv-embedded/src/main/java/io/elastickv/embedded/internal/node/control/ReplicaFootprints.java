@@ -11,23 +11,24 @@ import java.util.WeakHashMap;
 import java.util.function.IntConsumer;
 
 /**
- * Estimates the most data that a copy of each local replica would hold while it catches up.
+ * Estimates, for each replica on this node, the most data that a new replica of the same shard would hold at any moment
+ * while it catches up.
  *
  * <p>A new replica loads the newest checkpoint and replays the log after it. If the log has never been compacted, the
  * replica replays the whole log. The new replica therefore passes through earlier states of the shard, which are larger
  * than the current state if data has since been deleted.
  *
- * <p>This class remembers the size of the largest of those states. If a replica has shrunk far below that size, the old
- * states could keep it from being copied to a node that has room for its current data. This class then requests a
- * checkpoint, so that a new replica skips the old states. Thread-safe.
+ * <p>This class remembers the largest size that a shard reaches during such a replay. If the shard is now far smaller,
+ * a node may have room for the current data but not for the replay. This class then requests a checkpoint, so that a
+ * new replica starts from the current, smaller state. Thread-safe.
  */
 final class ReplicaFootprints {
 
     /** The bytes of an entry in a checkpoint beyond its key and value. */
     private static final long CHECKPOINT_ENTRY_BYTES = 24;
 
-    // A checkpoint after deletions is worth its cost only if the deleted data exceeds both of these fractions: one of
-    // the replica's size, and one of the node's memory.
+    // A checkpoint after deletions is worth its cost only if the deleted data exceeds both SHRINKAGE_OF_REPLICA times
+    // the replica's current size and SHRINKAGE_OF_NODE times the node's memory.
     private static final double SHRINKAGE_OF_REPLICA = 0.25;
     private static final double SHRINKAGE_OF_NODE = 0.02;
 

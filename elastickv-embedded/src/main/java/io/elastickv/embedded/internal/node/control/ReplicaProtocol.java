@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaProtocol {
 
-    /** The states of a response. The index in this list is the code on the wire. */
+    /** The states that a response can report. A state is encoded as its index in this list. */
     private static final List<State> STATES = List.of(State.NO_LEADER, State.DONE, State.LATER, State.REFUSED);
 
     /**

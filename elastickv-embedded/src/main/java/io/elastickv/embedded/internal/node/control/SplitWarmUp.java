@@ -42,10 +42,16 @@ public final class SplitWarmUp {
     private static final int WRITES = 200;
     private static final int NEAR_SLOTS = 100;
 
-    /** The slots at which to split. They lie inside buckets, so that each split divides a bucket. */
+    /**
+     * The slots at which to split. Each lies inside a bucket (a range of slots that are stored together), so that the
+     * code that divides a bucket is warmed up too.
+     */
     private static final int[] CUTS = {10_923, 7_282, 4_855};
 
-    /** The writes touch only a few buckets, because each bucket needs its own off-heap map. */
+    /**
+     * The encoded writes that the warm-up applies. Their keys fall into only a few buckets (ranges of slots that are
+     * stored together), because each bucket needs its own off-heap map.
+     */
     private static final List<byte[]> WRITTEN = writes();
 
     private static final Set<StorageEngine> DONE = ConcurrentHashMap.newKeySet();

@@ -93,8 +93,8 @@ public final class NodeCheckpoints {
     }
 
     /**
-     * See {@link Checkpointer#excludeWhile}. Also prevents checkpoints of a group whose split-off children are not
-     * durable yet.
+     * Prevents checkpoints of a group while {@code byOthers} reports that another component is using the group's state.
+     * Also prevents them while a shard that was split off from the group still needs the group's log for recovery.
      */
     public void excludeWhile(IntPredicate byOthers) {
         checkpointer.excludeWhile(group -> byOthers.test(group) || hasUnsafeChildren(group));

@@ -30,8 +30,9 @@ final class OrphanGroups {
     }
 
     /**
-     * Deletes the remaining replicas of merged shards on the nodes that are reachable. Those nodes are then removed
-     * from the tombstones, the catalog records that list the nodes that may still have such a replica.
+     * Deletes, on the reachable nodes, the leftover replicas of shards that were merged into other shards. For each
+     * such shard, the catalog has a list (a tombstone) of the nodes that may still hold a replica. A node is removed
+     * from that list once its replica is deleted.
      */
     static void deleteMergedReplicas(DriverContext context, CatalogEdit edit) {
         Set<Integer> busy = context.catalog().busyGroups();

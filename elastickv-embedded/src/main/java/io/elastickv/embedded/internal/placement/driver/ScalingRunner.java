@@ -99,7 +99,7 @@ public final class ScalingRunner {
         for (CatalogNode node : catalog.nodes().values()) {
             ObservedNode observations = seen.get(node.name());
             if (observations != null && !observations.up() && now - observations.sinceMillis() >= graceMillis) {
-                continue; // Do not count a lost node. It remains a member only until new nodes can take its replicas.
+                continue; // Do not count a lost node. It stays a member only until its replicas can be replaced.
             }
             Double ops = opsPerSecond.get(node.name());
             nodes.add(new Scaling.Node(
@@ -132,7 +132,8 @@ public final class ScalingRunner {
 
     /**
      * Notifies the application of drained nodes that have been removed from the cluster. The removals are read from the
-     * catalog, so that the next driver reports a removal if the previous driver stopped before reporting it.
+     * replicated catalog. If the catalog's leader stops before it has reported a removal, the next leader can therefore
+     * report it.
      */
     private void notifyReleases(CatalogState catalog, Predicate<PastOperation> lately) {
         for (PastOperation past : catalog.past()) {

@@ -11,15 +11,16 @@ import java.util.List;
  *
  * <ol>
  *   <li>Nodes whose total load is too high transfer leaderships to less loaded nodes.
- *   <li>Leaderships return to their preferred nodes.
- *   <li>The part of each node's load that results from leading shards is balanced. This stage uses the long-term
- *       average and tolerates a smaller deviation from the mean than the first stage. A transfer must keep the nodes'
- *       total loads balanced.
+ *   <li>Each leadership returns to the shard's preferred node, which is the target of the shard's latest transfer.
+ *   <li>The load that the nodes carry as leaders, averaged over the long term, is balanced. This stage tolerates a
+ *       smaller deviation from the mean than the first stage, and its transfers must keep the nodes' total loads
+ *       balanced.
  * </ol>
  *
- * <p>Two cases change the last stage, which normally balances the load of leading. In an idle cluster, that stage
- * balances the number of leaders instead. If there is load but spreading it is not worthwhile (see {@link Shortage}),
- * that stage only gives leaderships to nodes that lead far fewer slots than average, such as new nodes.
+ * <p>In an idle cluster, the third stage balances the number of shards that each node leads instead of the load.
+ *
+ * <p>If the cluster has load but no node needs to be relieved of it (see {@link Shortage}), the third stage only gives
+ * leaderships to nodes that lead far fewer slots than average, such as new nodes.
  *
  * <p>A transfer is planned only if it clearly lowers the higher load of the two nodes involved. Every transfer
  * therefore lowers the sum of the squared loads, so transfers cannot form a cycle while the load is constant.
@@ -149,9 +150,9 @@ final class LeaderBalance {
     }
 
     /**
-     * Returns whether the node's short-term load confirms that the node is above or below the mean. The load from
-     * leading shards is balanced on its long-term average, which may be out of date, and therefore needs this
-     * confirmation. For all other measures, the result is true.
+     * Returns whether the node's short-term load as a leader is above the mean (if {@code high}) or below the mean
+     * (otherwise). This check is needed because the load of leaders is balanced by its long-term average, which may be
+     * out of date. Always returns true if {@code measure} is not {@code LEADING_LOAD}.
      */
     private boolean agrees(Measure measure, int node, boolean high) {
         double mean = nodes.mean(nodes.leadLoad);
@@ -212,11 +213,11 @@ final class LeaderBalance {
     }
 
     /**
-     * Returns the minimum cost that a shard must have for a transfer of its leadership from the node to be worthwhile.
-     * Transferring a much cheaper shard would reroute clients without noticeably changing the load. The minimum is a
-     * quarter of the mean cost of the shards that the node leads.
+     * Returns how much a shard must contribute to {@code measure} for a transfer of its leadership away from the node
+     * to be worthwhile. This minimum is a quarter of the mean contribution of the shards that the node leads.
+     * Transferring a shard that contributes less would reroute clients without noticeably changing the load.
      *
-     * <p>When the total load is being balanced, the minimum is also at least a quarter of the node's mean load per
+     * <p>If {@code measure} is the total load, the result is also at least a quarter of the node's mean load per
      * replica. This keeps a node that is busy as the follower of a hot shard from transferring the idle shards that it
      * leads.
      */
@@ -293,8 +294,8 @@ final class LeaderBalance {
     }
 
     /**
-     * Records the transfer of a shard to one of its replicas if that transfer is better than the best transfer so far.
-     * In a tie, the earlier candidate wins.
+     * Considers transferring the shard's leadership to the given replica, and records that transfer if it is better
+     * than the best transfer so far. In a tie, the earlier candidate wins.
      */
     private void consider(Measure measure, int shard, int replica) {
         int from = shards.leader[shard];
@@ -344,8 +345,9 @@ final class LeaderBalance {
     }
 
     /**
-     * Transfers leaderships back to their preferred nodes if those nodes have room. An election can put the leader on
-     * any replica, and this method restores the planned distribution.
+     * Transfers each shard's leadership back to the target of the shard's latest transfer (its preferred node), if that
+     * node can take the load. An election can put the leader on any replica, and this method restores the planned
+     * distribution.
      */
     private void returnToPreferred() {
         for (int s = 0; s < shards.size; s++) {

@@ -90,7 +90,8 @@ final class Leader {
             }
         }
         // The TimeoutNow message to the target of a leadership transfer may have been lost, so it is repeated. The
-        // repetition has its own timer, because under a steady read load the heartbeat timer never expires.
+        // repetition cannot use the heartbeat timer, because under a steady read load the messages that confirm reads
+        // keep resetting that timer.
         boolean askAgain = transferTarget != null
                 && transferAsked
                 && s.nowNanos - transferAskedNanos >= s.config.heartbeatIntervalNanos();
@@ -102,9 +103,9 @@ final class Leader {
     }
 
     /**
-     * Returns whether this is a suitable moment to make an idle group quiescent. The leader must have no pending work
-     * other than a heartbeat that is due, because the responses to the previous heartbeat should have arrived by then.
-     * A leader without peers only needs to have no pending work.
+     * Returns whether this is a suitable moment to suspend the heartbeats and election timers of an idle group. The
+     * leader must have no pending work. If it has peers, its next heartbeat must also be due, because by then the
+     * responses to the previous heartbeat should have arrived.
      */
     boolean isOnlyHeartbeatDue() {
         return transferTarget == null && !s.workPending && (s.members.count() == 1 || dueInNanos() <= 0);
@@ -321,14 +322,16 @@ final class Leader {
     }
 
     void buildMessages() {
-        // These are the followers' ReadIndex requests that need no ReadIndex round. They are answered here and not on
-        // arrival, because each response carries the wall-clock time that decides whether a key has expired. That time
-        // must be read after the request has arrived.
+        // Answer the ReadIndex requests of followers that form a majority together with this leader, so that no other
+        // member has to be asked. Each response carries the wall-clock time that decides whether a key has expired, and
+        // that time must be read after the request has arrived. The requests are therefore answered here and not on
+        // arrival.
         s.reads.answerConfirmed(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         // A change to the set of voters may have completed the majority for the current ReadIndex round.
         confirmRound();
         if (s.reads.anyOnLeader() && s.rules.servesReads(s.commitIndex, termStartIndex) && holdsLease()) {
-            // The lease also confirms the older reads of the ReadIndex round in progress.
+            // A valid leader lease proves the leadership, so the reads that are waiting for the current ReadIndex round
+            // need not wait any longer.
             s.reads.roundConfirmed(s.election.term(), s.out);
             s.reads.answerWaiting(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         }
